@@ -23,6 +23,11 @@ type Domain interface {
 type Request struct {
 	By   Caller
 	Call plan.Call
+
+	// Tool and Arguments let a domain show people what the call does. Either can be empty.
+	// Arguments is JSON, can be large or secret, and must not be changed.
+	Tool      string `json:"-"`
+	Arguments []byte `json:"-"`
 }
 
 // A Caller says which call of which lane a [Request] comes from.
@@ -76,6 +81,9 @@ type Block struct {
 	By          Caller
 	Mine, Other plan.Claim // the claims that conflict; zero if one of the calls is exclusive
 	Problem     string     // why the domain cannot be reached at the moment, or empty
+
+	Process int    // the id of the other call's process on this machine; 0: this one, or not known
+	Detail  string // what the other call does and where, if the domain knows
 }
 
 // String returns a text such as "call 3 of agent A (write a.go)".
@@ -86,10 +94,14 @@ func (b Block) String() string {
 	if b == (Block{}) {
 		return "the domain"
 	}
-	if b.Other == (plan.Claim{}) {
-		return fmt.Sprintf("%v (exclusive)", b.By)
+	reason := "exclusive"
+	if b.Other != (plan.Claim{}) {
+		reason = b.Other.String()
 	}
-	return fmt.Sprintf("%v (%v)", b.By, b.Other)
+	if b.Detail == "" {
+		return fmt.Sprintf("%v (%s)", b.By, reason)
+	}
+	return fmt.Sprintf("%v (%s): %s", b.By, reason, shorten(b.Detail))
 }
 
 // FencingToken returns the [Lease.Token] of the call whose body was given ctx. A store that has seen a higher token can

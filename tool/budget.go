@@ -7,6 +7,20 @@ import (
 	"unicode/utf8"
 )
 
+// A Budget bounds how many bytes of results the model reads. Longer results are cut in their middle and say so. Zero means
+// no bound. At least 512 bytes of each result are kept, even if a bound is smaller.
+// A tool can shorten its results itself, see [Spec.Shorten].
+type Budget struct {
+	Result  int // of one result
+	Message int // of all results of a message; earlier results take what they need first
+
+	// Spill keeps a whole result that is about to be shortened. It returns where the model finds it.
+	Spill func(ctx context.Context, c *Invocation, r Result) (where string, err error)
+}
+
+// bounded reports whether the budget can shorten a result.
+func (b *Budget) bounded() bool { return b.Result > 0 || b.Message > 0 }
+
 // leastShown is how many bytes of a result are always shown.
 const leastShown = 512
 

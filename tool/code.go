@@ -82,6 +82,15 @@ func ended(c Code, name string, reason any) Result {
 	return Result{Code: c, IsError: true, Content: []Block{{Text: name + " " + how + ". " + effect}}}
 }
 
+// certainFailure returns the result of a call for which the policy has returned [Fail].
+func certainFailure(name, reason string) Result {
+	r := ended(NotRun, name, nil)
+	if reason != "" {
+		r.Content[0].Text = strings.ToValidUTF8(reason, "\uFFFD")
+	}
+	return r
+}
+
 // shorten cuts long text, and makes it valid.
 func shorten(s string, most int) string {
 	if len(s) > most {

@@ -34,7 +34,8 @@ func (j *job) changes() bool {
 // for unrelated calls, so a dependent call would see it or not by their timing.
 func (j *job) noteFailure() {
 	l := j.lane
-	if !l.pipeline.SkipDependents || !j.result.IsError || !j.changes() {
+	failed := j.result.IsError || j.failed.Load()
+	if !l.pipeline.SkipDependents || !failed || !j.changes() {
 		return
 	}
 	f := failure{j.index, j.call.Class, cause{j.index, shorten(j.name, 100)}}

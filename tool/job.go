@@ -42,6 +42,7 @@ type job struct {
 	reported  time.Time     // when the last report came
 
 	ran        atomic.Bool   // the body has started
+	failed     atomic.Bool   // see [Spec.Failed]
 	children   atomic.Int64  // how many calls the body has made
 	firstLane  atomic.Uint64 // the number of the first lane for them
 	token      atomic.Uint64
@@ -51,6 +52,9 @@ type job struct {
 
 // Tool returns the name of the tool, for [exec.Group].
 func (j *job) Tool() string { return j.name }
+
+// Arguments returns the arguments of the call, for [exec.Request].
+func (j *job) Arguments() []byte { return j.call.Arguments }
 
 // Classify implements [exec.Job].
 func (j *job) Classify() plan.Call {
@@ -65,24 +69,6 @@ func (j *job) Classify() plan.Call {
 	j.call = &c
 	return c.Class
 }
-
-// setDeadline makes the lane cancel the call at the deadline of its tool, wherever it waits.
-func (j *job) setDeadline(c *Invocation) {
-	if j.deadline != nil {
-		j.deadline.Stop()
-	}
-	c.Deadline, j.late, j.deadline = time.Time{}, nil, nil
-	if c.Tool != nil && c.Tool.timeout > 0 {
-		late := deadlineError{c.Tool.timeout}
-		c.Deadline, j.late = j.made.Add(late.timeout), late
-		j.deadline = time.AfterFunc(time.Until(c.Deadline), func() { j.lane.lane.CancelCall(j.index, late) })
-	}
-}
-
-type deadlineError struct{ timeout time.Duration }
-
-func (e deadlineError) Error() string { return fmt.Sprintf("it timed out after %v", e.timeout) }
-func (deadlineError) Unwrap() error   { return context.DeadlineExceeded }
 
 // Prepare implements [exec.Job].
 func (j *job) Prepare(ctx context.Context) (exec.Decision, error) {
@@ -149,6 +135,8 @@ func (j *job) decide(ctx context.Context) (ask *Question, refusal *Result) {
 		return deny(Denied, fmt.Errorf("the policy failed: %w", err))
 	case v.Action == Allow:
 		return nil, nil
+	case v.Action == Fail:
+		return nil, new(certainFailure(j.name, v.Reason))
 	case v.Action != Ask:
 		return deny(Denied, v.Reason)
 	case cancelled || j.approved == j.call.Tool || j.allowed(v.Scope):
@@ -174,15 +162,18 @@ func (j *job) Run(ctx context.Context) (o exec.Outcome) {
 	}()
 	if j.late != nil { // from here on, the body can see its deadline in ctx
 		j.deadline.Stop()
-		limited, cancel := context.WithDeadlineCause(ctx, j.call.Deadline, j.late)
-		defer cancel()
-		stop := context.AfterFunc(limited, func() { j.lane.lane.CancelCall(j.index, j.late) })
+		limited, stop := j.withDeadline(ctx, j.call.Deadline, j.late)
 		defer stop()
 		ctx = limited
 	}
 	if err := j.observe(ctx, Event{Stage: Started}); err != nil {
 		j.lane.lane.Cancel(err)
 		return exec.Outcome{Err: &exec.NotRunError{Call: j.index, Cause: err}}
+	}
+	if timeout := j.call.Tool.runTimeout; timeout > 0 {
+		limited, stop := j.withDeadline(ctx, time.Now().Add(timeout), deadlineError{timeout})
+		defer stop()
+		ctx = limited
 	}
 	ctx = context.WithValue(ctx, jobKey{}, j)
 	r, err := j.lane.pipeline.handler()(ctx, j.call)
@@ -323,7 +314,7 @@ func (j *job) Commit(ctx context.Context) error {
 		r = j.review(ctx, r)
 	}
 	r.EndsTurn = !r.IsError && (r.EndsTurn || j.call.Tool != nil && j.call.Tool.EndsTurn)
-	if j.lane.parent == nil && (p.Budget.Result > 0 || p.Budget.Message > 0) { // a program reads values
+	if j.lane.parent == nil && p.Budget.bounded() { // a program reads values
 		r = j.message.shorten(ctx, j, r)
 	}
 	r.FencingToken = j.result.FencingToken

@@ -109,7 +109,7 @@ func (p *Pipeline) Open(ctx context.Context, t Tools, opts ...exec.Option) (*Lan
 
 // empty reports whether the pipeline adds nothing to a call.
 func (p *Pipeline) empty() bool {
-	return p.Policy == nil && len(p.Middleware) == 0 && p.Review == nil && p.Observe == nil && p.Budget.Result == 0 && p.Budget.Message == 0 &&
+	return p.Policy == nil && len(p.Middleware) == 0 && p.Review == nil && p.Observe == nil && !p.Budget.bounded() &&
 		!p.SkipDependents && !p.RepairArguments
 }
 

@@ -138,6 +138,10 @@ const (
 	Deny Action = iota
 	Ask
 	Allow
+
+	// Fail is for a call that is certain to fail, so that nobody need be asked. The call is not
+	// run, and the model reads the Reason as an ordinary error. The code is [NotRun].
+	Fail
 )
 
 // A Question asks whether a call may run.
@@ -171,17 +175,6 @@ type Handler func(ctx context.Context, c *Invocation) (Result, error)
 // The Handler must derive the context that it passes on from its own. Instead of a result of the tool, it can return one with a
 // [Code], which needs no content.
 type Middleware func(next Handler) Handler
-
-// A Budget bounds how many bytes of results the model reads. Longer results are cut in their middle and say so. Zero means
-// no bound. At least 512 bytes of each result are kept, even if a bound is smaller.
-// A tool can shorten its results itself, see [Spec.Shorten].
-type Budget struct {
-	Result  int // of one result
-	Message int // of all results of a message; earlier results take what they need first
-
-	// Spill keeps a whole result that is about to be shortened. It returns where the model finds it.
-	Spill func(ctx context.Context, c *Invocation, r Result) (where string, err error)
-}
 
 // An Event is a stage of a call, for [Pipeline.Observe].
 type Event struct {

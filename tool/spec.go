@@ -72,7 +72,16 @@ type Spec[In, Out any] struct {
 	// Calls of programs have no budget. A body knows them by [Invocation.Parent].
 	Shorten func(in In, out Out, room int) []Block
 
-	// Timeout bounds the time from the message until the call has returned, including all waits, such as for an approval.
+	// Failed reports whether a call did not do its work although Run returned no error, such as a
+	// command that was killed. It matters only to [Pipeline.SkipDependents]: the result stays as it is.
+	Failed func(out Out) bool
+
+	// RunTimeout bounds how long the body runs, with its middleware. Prefer it to Timeout: waits do
+	// not count, so a call that succeeds alone also succeeds beside others.
+	RunTimeout time.Duration
+
+	// Timeout bounds the time from the message until the call has returned. All waits count: for an
+	// approval, for other sessions, and for the wave before the call, which can have later calls.
 	Timeout time.Duration
 
 	// EndsTurn says that the turn of an agent ends after a call that succeeds.
@@ -99,11 +108,12 @@ type Tool struct {
 	EndsTurn    bool            `json:"-"`
 	MakesCalls  bool            `json:"-"`
 
-	timeout  time.Duration
-	readOnly bool
-	schemas  []*jsonschema.Schema                     // that arguments must satisfy
-	shape    func() shape                             // of the arguments, for repairs
-	bind     func(json.RawMessage) (boundTool, error) // with arguments that satisfy them
+	timeout    time.Duration
+	runTimeout time.Duration
+	readOnly   bool
+	schemas    []*jsonschema.Schema                     // that arguments must satisfy
+	shape      func() shape                             // of the arguments, for repairs
+	bind       func(json.RawMessage) (boundTool, error) // with arguments that satisfy them
 }
 
 // A boundTool is a tool with the arguments of a call.
@@ -131,6 +141,8 @@ func New[In, Out any](s Spec[In, Out]) (*Tool, error) {
 		return fail("Run is missing")
 	case s.Timeout < 0:
 		return fail("Timeout is %v: it must not be negative", s.Timeout)
+	case s.RunTimeout < 0:
+		return fail("RunTimeout is %v: it must not be negative", s.RunTimeout)
 	case s.Render != nil && out == reflect.TypeFor[Result]():
 		return fail("Render is not called if Out is a Result")
 	case s.Shorten != nil && s.Render == nil:
@@ -144,7 +156,8 @@ func New[In, Out any](s Spec[In, Out]) (*Tool, error) {
 	}
 	t := &Tool{
 		Name: s.Name, Description: s.Description, Parameters: parameters, Output: outputSchema(out),
-		EndsTurn: s.EndsTurn, MakesCalls: s.MakesCalls, timeout: s.Timeout, readOnly: s.ReadOnly, schemas: schemas,
+		EndsTurn: s.EndsTurn, MakesCalls: s.MakesCalls, readOnly: s.ReadOnly, schemas: schemas,
+		timeout: s.Timeout, runTimeout: s.RunTimeout,
 	}
 	t.shape = sync.OnceValue(func() shape { return shapeOf(in, parameters) })
 	decode := json.Unmarshal // it takes less than half the memory of a decoder
@@ -178,6 +191,9 @@ func (s *Spec[In, Out]) with(in In) (b boundTool) {
 		}
 		if last != nil {
 			last.Store(new(out))
+		}
+		if s.Failed != nil {
+			jobOf(ctx).failed.Store(s.Failed(out))
 		}
 		r, err := resultOf(out)
 		if err == nil && s.Render != nil {

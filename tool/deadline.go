@@ -1,0 +1,36 @@
+package tool
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// setDeadline makes the lane cancel the call at the deadline of its tool, wherever it waits.
+func (j *job) setDeadline(c *Invocation) {
+	if j.deadline != nil {
+		j.deadline.Stop()
+	}
+	c.Deadline, j.late, j.deadline = time.Time{}, nil, nil
+	if c.Tool != nil && c.Tool.timeout > 0 {
+		late := deadlineError{c.Tool.timeout}
+		c.Deadline, j.late = j.made.Add(late.timeout), late
+		j.deadline = time.AfterFunc(time.Until(c.Deadline), func() { j.lane.lane.CancelCall(j.index, late) })
+	}
+}
+
+type deadlineError struct{ timeout time.Duration }
+
+func (e deadlineError) Error() string { return fmt.Sprintf("it timed out after %v", e.timeout) }
+func (deadlineError) Unwrap() error   { return context.DeadlineExceeded }
+
+// withDeadline returns a context for the body that ends at a deadline. The lane is told as well,
+// so that its grace period begins.
+func (j *job) withDeadline(ctx context.Context, deadline time.Time, cause error) (context.Context, func()) {
+	ctx, cancel := context.WithDeadlineCause(ctx, deadline, cause)
+	stop := context.AfterFunc(ctx, func() { j.lane.lane.CancelCall(j.index, context.Cause(ctx)) })
+	return ctx, func() {
+		stop()
+		cancel()
+	}
+}
