@@ -1,7 +1,15 @@
 // Package toolong recognizes the errors with which providers refuse a conversation for its length.
 package toolong
 
-import "regexp"
+import (
+	"errors"
+	"regexp"
+)
+
+// ErrUnexplained matches, with [errors.Is], the error of a model whose server has refused a request
+// for a cause that is not recognized. The length may be that cause, so a shorter request is worth
+// a try.
+var ErrUnexplained = errors.New("the server has refused the request")
 
 // "Too many tokens" and "token limit" alone are missing on purpose: limits per minute say so too.
 var wordings = regexp.MustCompile(`(?i)context[_ ](length|size|window|limit|overflow)|` +
