@@ -21,11 +21,16 @@
 //	  "fetch":                {"reads":  [{"url": "url"}]},
 //	  "get_task":             {"reads":  [{"key": "task", "of": "id"}]},
 //	  "list_*":               {"free": true},
+//	  "run_agent":            {"makesCalls": true},
+//	  "stop_process":         {"immediate": true},
 //	  "*":                    {"writes": [{"key": "my-server"}]}
 //	}
 //
-// A tool without a rule runs alone, and so does a call whose arguments do not say what its rule asks for. The rule "*" is
-// for all other tools of a server. The one above says that they share nothing with the tools of other servers.
+// A tool without a rule runs alone. The rule "*" is for all other tools of a server. The one above
+// says that they share nothing with the tools of other servers.
+//
+// If the arguments of a call do not say what its rule asks for, [Rules.Classify] returns an error.
+// [Rules.Widest] gives claims that are safe for such a call.
 //
 // Give a tool that can make or move symbolic links the empty rule, so that it runs alone: its
 // calls change where the paths of other calls lead.

@@ -29,6 +29,15 @@ type Rule struct {
 
 	// Free says that the calls use nothing that other calls use.
 	Free bool `json:"free,omitempty"`
+
+	// MakesCalls says that the tool only makes other calls, as a sub-agent does. It claims nothing,
+	// so its calls overlap, and each inner call waits for its own claims. An inner call has no
+	// order among the other calls of the outer message.
+	MakesCalls bool `json:"makesCalls,omitempty"`
+
+	// Immediate is for a tool that stops or answers another call. A guard and the MCP relay start
+	// it at once, even beside an exclusive call. To [Rules.Classify] it is the same as Free.
+	Immediate bool `json:"immediate,omitempty"`
 }
 
 // A Use is something that a call uses: one of Path, Patch, URL and Key. Path, Patch, URL and Of are names of an argument,
@@ -88,7 +97,7 @@ func (r Rule) classify(raw json.RawMessage, paths Paths) (plan.Call, error) {
 	if err := json.Unmarshal(raw, &args); err != nil && len(raw) > 0 {
 		return plan.Call{}, err
 	}
-	c := plan.Call{ConcurrencySafe: r.Free || len(r.Reads)+len(r.Writes) > 0}
+	c := r.withoutClaims()
 	add := func(access plan.Access, uses []Use) error {
 		for _, u := range uses {
 			claims, err := u.claims(access, args, paths)
@@ -108,6 +117,14 @@ func (r Rule) classify(raw json.RawMessage, paths Paths) (plan.Call, error) {
 	}
 	return c, nil
 }
+
+// withoutClaims returns the part of a classification that does not depend on arguments.
+func (r Rule) withoutClaims() plan.Call {
+	safe := r.Free || r.MakesCalls || r.Immediate || r.hasUses()
+	return plan.Call{ConcurrencySafe: safe, MakesCalls: r.MakesCalls}
+}
+
+func (r Rule) hasUses() bool { return len(r.Reads)+len(r.Writes) > 0 }
 
 func (r Rule) onlyReads(args any) bool {
 	members, _ := args.(map[string]any)
