@@ -12,6 +12,7 @@
 // Two paths that lead to one file have one key, also through symbolic links, and a file has the same key before and after it
 // is created. A path that leads out of the root is an error. Keys are absolute, so that two roots agree on a file that both
 // contain. [OpenShared] is for a directory that several machines share.
+// [Root.At] is for tools whose working directory is below the root.
 //
 // A path that begins with the name ~ is an error too, because models mean the home directory by
 // it. A file of that name is ./~.

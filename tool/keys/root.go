@@ -24,6 +24,7 @@ import (
 type Root struct {
 	*os.Root
 	dir         string // its path, without links
+	base        string // where relative paths begin, from dir on; see At
 	key         string
 	ignoresCase bool
 }
@@ -58,6 +59,26 @@ func OpenShared(name, dir string) (*Root, error) {
 	r.key, r.ignoresCase = "file", true
 	r.key = r.keyOf(name)
 	return r, nil
+}
+
+// At returns a view of the root for tools whose working directory is dir, which must be inside the
+// root but need not exist. The view joins relative paths to dir, as [filepath.Join] does, so they
+// can lead out of dir but not out of the root. Keys, [Path].Rel and the methods of [os.Root] are
+// the same as for r.
+//
+// The view opens nothing and needs no Close. Closing it closes r.
+func (r *Root) At(dir string) (*Root, error) {
+	if _, err := r.Follow(dir); err != nil {
+		return nil, err
+	}
+	// The links in dir stay unresolved, so that each call follows and claims them.
+	names, err := r.names(dir)
+	if err != nil {
+		return nil, fmt.Errorf("path %q: %w", dir, err)
+	}
+	view := *r
+	view.base = filepath.Join(names...)
+	return &view, nil
 }
 
 // Reads classifies a call that reads the files or directories at the paths. It is made for [tool.Spec].Classify.
@@ -219,6 +240,10 @@ func (r *Root) names(path string) ([]string, error) {
 	if filepath.IsAbs(path) {
 		return r.enter(path, nil)
 	}
+	if filepath.VolumeName(path) != "" || os.IsPathSeparator(path[0]) { // C:a and \a on Windows
+		return nil, errOutside
+	}
+	path = filepath.Join(r.base, path)
 	if !filepath.IsLocal(path) {
 		return nil, errOutside
 	}
