@@ -1,17 +1,17 @@
 package shell
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/clip"
+	"github.com/keywave-go/keywave/tool/text"
 )
 
 // output is the value of a result.
@@ -21,6 +21,9 @@ type output struct {
 	TimedOut         bool   `json:"timedOut,omitempty"`
 	KilledBackground bool   `json:"killedBackground,omitempty"`
 }
+
+// killed reports whether the command, or a part of it, was ended before it had done its work.
+func (out output) killed() bool { return out.TimedOut || out.KilledBackground || out.ExitCode < 0 }
 
 // text returns what the model reads.
 func (out output) text() string {
@@ -67,11 +70,11 @@ func (e *ends) String() string {
 	if gone := len(tail) - maxEnd; gone > 0 {
 		tail, left = tail[gone:], left+gone
 	}
-	gap := ""
+	kept := string(e.head) + string(tail)
 	if left > 0 {
-		gap = fmt.Sprintf("\n[… %d bytes …]\n", left)
+		kept, _ = clip.Join(string(e.head), left, string(tail))
 	}
-	return string(bytes.ToValidUTF8(slices.Concat(e.head, []byte(gap), tail), []byte("\uFFFD")))
+	return strings.ToValidUTF8(kept, "\uFFFD")
 }
 
 // report reports the last lines whenever they have changed, until stop is called. Each report is
@@ -101,23 +104,16 @@ const (
 	reportSize  = 400 // bytes that tool.Report keeps
 )
 
-// escapes matches the sequences that set colours or move the cursor.
-var escapes = regexp.MustCompile(`\x1b\[[0-?]*[ -/]*[@-~]`)
-
-// lastLines returns the last lines that are not blank, as a terminal would show them.
-func lastLines(text string) string {
+// lastLines returns as many of the last lines as fit into a report.
+func lastLines(output string) string {
 	var lines []string
 	size := 0
-	for _, line := range slices.Backward(strings.Split(text, "\n")) {
-		line = strings.TrimRight(escapes.ReplaceAllString(line, ""), " \t\r")
-		line = line[strings.LastIndexByte(line, '\r')+1:] // a progress bar overwrites its line
-		if line == "" {
-			continue
-		}
+	for _, line := range slices.Backward(text.LastLines(output, reportLines)) {
 		if len(line) > reportWidth {
 			line = strings.ToValidUTF8(line[:reportWidth], "") + "…"
 		}
-		if size += len(line) + 1; size > reportSize || len(lines) == reportLines {
+		size += len(line) + 1
+		if size > reportSize {
 			break
 		}
 		lines = append(lines, line)

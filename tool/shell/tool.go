@@ -23,7 +23,8 @@ type options struct {
 	allowed   [][]string
 	timeout   time.Duration
 	leaseTime time.Duration
-	err       error // of the first option that cannot be used
+	env       []string // further variables for one command
+	err       error    // of the first option that cannot be used
 }
 
 func newOptions(opts []Option) options {
@@ -82,6 +83,7 @@ func New(root *keys.Root, opts ...Option) (*tool.Tool, error) {
 			}
 			return run(ctx, bash, root.Name(), in.Command, o)
 		},
+		Failed: output.killed,
 		Render: func(_ arguments, out output) []tool.Block {
 			return []tool.Block{{Text: out.text()}}
 		},

@@ -1,0 +1,28 @@
+// Package clip leaves out the middle of a long text.
+package clip
+
+import (
+	"fmt"
+	"unicode/utf8"
+)
+
+// Gap returns the mark that stands for omitted bytes.
+func Gap(omitted int) string { return fmt.Sprintf("\n[… %d bytes …]\n", omitted) }
+
+// Join joins the two ends of a text with a [Gap], and returns how many of their bytes it has kept.
+// A character that was cut in two counts as omitted.
+func Join(head string, omitted int, tail string) (text string, kept int) {
+	size := len(head) + omitted + len(tail)
+	for i := max(0, len(head)-utf8.UTFMax+1); i < len(head); i++ {
+		if !utf8.FullRuneInString(head[i:]) {
+			head = head[:i]
+		}
+	}
+	for range utf8.UTFMax - 1 {
+		if tail != "" && !utf8.RuneStart(tail[0]) {
+			tail = tail[1:]
+		}
+	}
+	kept = len(head) + len(tail)
+	return head + Gap(size-kept) + tail, kept
+}
