@@ -11,7 +11,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -50,28 +49,13 @@ func startProcess(s *server) (*process, error) {
 	for name, value := range s.Env {
 		cmd.Env = append(cmd.Env, name+"="+value)
 	}
-	input, err := cmd.StdinPipe()
+	started, err := group.StartServer(cmd, group.Detached)
 	if err != nil {
 		return nil, err
 	}
-	output, err := cmd.StdoutPipe()
-	if err != nil {
-		return nil, err
-	}
-	release, err := group.Start(cmd)
-	if err != nil {
-		return nil, err
-	}
-	p.end = sync.OnceFunc(func() {
-		input.Close()
-		defer time.AfterFunc(grace, func() { group.End(cmd, false) }).Stop()
-		defer time.AfterFunc(2*grace, func() { group.End(cmd, true) }).Stop()
-		cmd.Wait()
-		group.End(cmd, true) // what it has started
-		release()
-	})
-	messages := &messages{from: bufio.NewReaderSize(output, 64<<10), close: p.end, onlyJSON: true, log: s.Log, progress: s.report}
-	p.IOTransport = sdk.IOTransport{Reader: messages, Writer: input, MaxLineLength: 2 * maxMessage}
+	p.end = func() { started.End() }
+	messages := &messages{from: bufio.NewReaderSize(started, 64<<10), close: p.end, onlyJSON: true, log: s.Log, progress: s.report}
+	p.IOTransport = sdk.IOTransport{Reader: messages, Writer: started, MaxLineLength: 2 * maxMessage}
 	return p, nil
 }
 

@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,33 +15,24 @@ import (
 	"github.com/keywave-go/keywave/tool/internal/group"
 )
 
-// grace is how long a command has to end after it was asked to, and how long what it left in the
-// background can still write.
-const grace = 2 * time.Second
-
 // run runs a command, and ends all processes that it has started.
 func run(ctx context.Context, bash, dir, command string, o options) (output, error) {
-	limited, cancel := context.WithTimeout(ctx, o.timeout)
-	defer cancel()
 	var text ends
-	// With -p, bash takes no functions from the environment.
-	cmd := osexec.CommandContext(limited, bash, "-p", "-c", command)
+	cmd := bashCommand(bash, command)
 	cmd.Dir, cmd.Env = dir, append(environment(), machine.Env()...)
-	cmd.Env = append(cmd.Env, "PWD="+dir) // bash believes a PWD with links
+	cmd.Env = append(cmd.Env, "PWD="+bashPath(dir)) // bash believes a PWD with links
 	cmd.Stdout, cmd.Stderr = &text, &text
-	cmd.WaitDelay = grace
-	// Without its lease a command gets no time to clean up: another host may have its claims.
-	cmd.Cancel = func() error { return group.End(cmd, exec.LeaseError(ctx) != nil) }
-	release, err := start(ctx, cmd, o.leaseTime)
+	cmd.WaitDelay = group.Grace
+	processes, unwatch, err := start(ctx, cmd, o.leaseTime)
 	if err != nil {
 		return output{}, err
 	}
 	stop := text.report(ctx)
-	err = cmd.Wait()
-	out := output{ExitCode: cmd.ProcessState.ExitCode(), TimedOut: limited.Err() != nil}
-	out.KilledBackground = !out.TimedOut && group.Lingers(cmd)
-	group.End(cmd, true)
-	killed := release()
+	interrupted, err := wait(ctx, cmd, processes, o.timeout)
+	out := output{ExitCode: cmd.ProcessState.ExitCode(), TimedOut: interrupted}
+	out.KilledBackground = !interrupted && processes.Lingers()
+	processes.Close()
+	killed := unwatch()
 	stop()
 	out.Output = text.String()
 	var exit *osexec.ExitError
@@ -57,17 +49,42 @@ func run(ctx context.Context, bash, dir, command string, o options) (output, err
 
 var errStopped = errors.New("the host was stopped for too long, so the command was killed")
 
-// start starts a command, with a watchdog if its lease can expire. Release reports whether the
-// watchdog has killed it.
-func start(ctx context.Context, cmd *osexec.Cmd, lease time.Duration) (func() bool, error) {
-	if err := exec.LeaseError(ctx); err != nil {
-		return nil, err
+// start starts a command, with a watchdog if its lease can expire. The function that it returns
+// ends the watchdog, and reports whether that has killed the command.
+func start(ctx context.Context, cmd *osexec.Cmd, lease time.Duration) (*group.Group, func() bool, error) {
+	if err := cmp.Or(exec.LeaseError(ctx), ctx.Err()); err != nil {
+		return nil, nil, err
 	}
 	if lease > 0 {
 		return group.StartWatched(cmd, cmd.Path, lease/2)
 	}
-	release, err := group.Start(cmd)
-	return func() bool { release(); return false }, err
+	processes, err := group.Start(cmd, group.Detached)
+	return processes, func() bool { return false }, err
+}
+
+// wait waits for a command, and reports whether the timeout or a cancel has interrupted it.
+func wait(ctx context.Context, cmd *osexec.Cmd, processes *group.Group, timeout time.Duration) (bool, error) {
+	exited := make(chan error, 1)
+	go func() { exited <- cmd.Wait() }()
+	select {
+	case err := <-exited:
+		return false, err
+	case <-ctx.Done():
+	case <-time.After(timeout):
+		// The command can have finished while this process was stopped, or have left a program
+		// behind that keeps the output open.
+		if !processes.Running() {
+			return false, <-exited
+		}
+	}
+	// Without its lease a command gets no time to clean up: another host may have its claims.
+	if exec.LeaseError(ctx) != nil {
+		processes.Kill()
+	} else {
+		processes.Terminate()
+	}
+	defer time.AfterFunc(group.Grace, processes.Kill).Stop()
+	return true, <-exited
 }
 
 // endedEarly returns the error of a command that was ended, with its output so far.

@@ -1,23 +1,22 @@
-//go:build !unix
+//go:build !unix && !windows
 
-// Package group ends a command together with the programs that it has started.
 package group
 
 import (
+	"os"
 	"os/exec"
-	"time"
 )
 
-// Start starts a command.
-func Start(cmd *exec.Cmd) (release func(), err error) { return func() {}, cmd.Start() }
+// processes has only the command: this system does not tell which programs it has started.
+type processes struct{ command *os.Process }
 
-// End ends a command, but not the programs that it has started.
-func End(cmd *exec.Cmd, _ bool) error { return cmd.Process.Kill() }
-
-// StartWatched starts a command. There is no watchdog on this system.
-func StartWatched(cmd *exec.Cmd, _ string, _ time.Duration) (release func() bool, err error) {
-	return func() bool { return false }, cmd.Start()
+func start(cmd *exec.Cmd, _ Mode) (processes, error) {
+	err := cmd.Start()
+	return processes{cmd.Process}, err
 }
 
-// Lingers returns false: the programs that a command has started are not known on this system.
-func Lingers(*exec.Cmd) bool { return false }
+func (p processes) terminate()        { p.kill() }
+func (p processes) kill()             { p.command.Kill() }
+func (p processes) release()          {}
+func (p processes) commandRuns() bool { return true }
+func (p processes) anyRuns() bool     { return false }

@@ -1,72 +1,89 @@
 //go:build unix
 
-// Package group ends a command together with the programs that it has started.
 package group
 
 import (
 	"fmt"
 	"os"
 	"os/exec"
-	"sync"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 )
 
-// Start starts a command in a session of its own: it has no terminal on which it could wait for a person, or change what a person
-// reads. If this process is killed before it has called release, the process group of the command ends as well.
-func Start(cmd *exec.Cmd) (release func(), err error) {
-	groups, err := guard()
+// processes is the session that a detached command leads, or an attached command alone.
+type processes struct {
+	command *os.Process
+	mode    Mode
+	guard   *os.File // only if detached
+}
+
+func start(cmd *exec.Cmd, mode Mode) (processes, error) {
+	if mode == Attached {
+		cmd.SysProcAttr = dieWithParent()
+		err := cmd.Start()
+		return processes{command: cmd.Process, mode: mode}, err
+	}
+	guardInput, err := guard()
 	if err != nil {
-		return nil, err
+		return processes{}, err
 	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
-		return nil, err
+		return processes{}, err
 	}
-	fmt.Fprintf(groups, "+ %d\n", cmd.Process.Pid)
-	return func() { fmt.Fprintf(groups, "- %d\n", cmd.Process.Pid) }, nil
+	fmt.Fprintf(guardInput, "+ %d\n", cmd.Process.Pid)
+	return processes{command: cmd.Process, mode: mode, guard: guardInput}, nil
 }
 
-// End ends the process groups of a command. Without force, programs such as git can remove their lock files first.
-func End(cmd *exec.Cmd, force bool) error {
-	signal := syscall.SIGTERM
-	if force {
-		signal = syscall.SIGKILL
+func (p processes) release() {
+	if p.mode == Detached {
+		fmt.Fprintf(p.guard, "- %d\n", p.command.Pid)
 	}
-	err := syscall.Kill(-cmd.Process.Pid, signal)
-	signalled := map[int]bool{cmd.Process.Pid: true}
-	pids, _ := members(cmd.Process.Pid)
+}
+
+func (p processes) terminate() { p.signal(syscall.SIGTERM) }
+func (p processes) kill()      { p.signal(syscall.SIGKILL) }
+
+func (p processes) signal(signal syscall.Signal) {
+	if p.mode == Attached {
+		p.command.Signal(signal)
+		return
+	}
+	syscall.Kill(-p.command.Pid, signal)
+	signalled := map[int]bool{p.command.Pid: true}
+	pids, _ := p.members()
 	for _, pid := range pids {
 		if group, err := unix.Getpgid(pid); err == nil && group > 1 && !signalled[group] {
 			signalled[group] = true
 			syscall.Kill(-group, signal)
 		}
 	}
-	return err
 }
 
-// killGroup is End for a shell script. Where pkill is installed, it reaches the whole session.
-const killGroup = `kill -s KILL -- "-$group"; pkill -KILL -s "$group"`
+func (p processes) commandRuns() bool {
+	// In this order, because Wait can remove the zombie between the two questions.
+	return !isZombie(p.command.Pid) && p.command.Signal(syscall.Signal(0)) != os.ErrProcessDone
+}
 
-// guard starts a process that ends the groups which still run when this process has ended. One guard serves all commands, because
-// starting one takes as long as a short command.
-var guard = sync.OnceValues(func() (*os.File, error) {
-	r, w, err := os.Pipe()
-	if err != nil {
-		return nil, err
+func (p processes) anyRuns() bool {
+	pids, listed := p.members()
+	if !listed {
+		return syscall.Kill(-p.command.Pid, 0) == nil
 	}
-	defer r.Close()
-	cmd := exec.Command("/bin/sh", "-c", `
-		groups=' '
-		while read -r sign group; do
-			case $sign$groups in
-			+*) groups="$groups$group " ;;
-			-*" $group "*) groups="${groups%% $group *} ${groups#* $group }" ;;
-			esac
-		done
-		for group in $groups; do `+killGroup+`; done`)
-	cmd.Stdin, cmd.Env, cmd.Dir = r, []string{}, "/"
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // or Ctrl+C would end it first
-	return w, cmd.Start()                                // the system closes w when this process ends
-})
+	return len(pids) > 0
+}
+
+// members returns the running processes of the session, where the system lists them. The process
+// group is not enough, because programs such as timeout begin one of their own.
+func (p processes) members() (pids []int, listed bool) {
+	all := allProcesses()
+	for _, pid := range all {
+		session, err := unix.Getsid(pid)
+		// In a container without an init process, orphans stay zombies for good.
+		if err == nil && session == p.command.Pid && !isZombie(pid) {
+			pids = append(pids, pid)
+		}
+	}
+	return pids, len(all) > 0
+}

@@ -12,15 +12,15 @@ import (
 )
 
 // watchdog reads the id of a process group, and kills it if no line comes for $1 seconds.
-const watchdog = `
+const watchdog = killFunctions + `
 	read -r group || exit 0
 	while read -r -t "$1" line; do [ "$line" = end ] && exit 0; done
-	` + killGroup + `
+	kill_session "$group"
 	exit 1`
 
-// StartWatched is like Start. It also kills the command if this process is stopped for the time
-// silence, in whole seconds and at least one. Release reports whether that has happened.
-func StartWatched(cmd *exec.Cmd, bash string, silence time.Duration) (release func() bool, err error) {
+// StartWatched starts a detached command, and kills it if this process is stopped for the time
+// silence, in whole seconds and at least one. Unwatch reports whether that has happened.
+func StartWatched(cmd *exec.Cmd, bash string, silence time.Duration) (g *Group, unwatch func() bool, err error) {
 	seconds := max(1, int(silence/time.Second)) // the bash of macOS takes no fractions
 	dog := exec.Command(bash, "-p", "-c", watchdog, "watchdog", strconv.Itoa(seconds))
 	dog.Env, dog.Dir = []string{}, "/"
@@ -30,19 +30,18 @@ func StartWatched(cmd *exec.Cmd, bash string, silence time.Duration) (release fu
 		err = dog.Start()
 	}
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	unguard, err := Start(cmd)
+	g, err = Start(cmd, Detached)
 	if err != nil {
 		lines.Close()
 		dog.Wait()
-		return nil, err
+		return nil, nil, err
 	}
 	fmt.Fprintln(lines, cmd.Process.Pid)
 	ended := make(chan struct{})
 	go heartbeat(lines, time.Duration(seconds)*time.Second/10, ended)
-	return func() bool {
-		unguard()
+	return g, func() bool {
 		close(ended)
 		return dog.Wait() != nil
 	}, nil
