@@ -106,6 +106,12 @@ func (c *Client) Origin(name string) (Origin, bool) {
 	return Origin{}, false
 }
 
+// OnlyReads reports whether a call only reads, according to its rule or a trusted hint.
+func (c *Client) OnlyReads(name string, arguments []byte) bool {
+	origin, _ := c.Origin(name)
+	return origin.OnlyReads
+}
+
 // Info returns what the server with a name has said about itself, or nil if it is not connected.
 func (c *Client) Info(server string) *sdk.InitializeResult {
 	for _, s := range c.servers {
