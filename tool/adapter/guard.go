@@ -9,12 +9,12 @@
 //	}})
 //
 // The adapters are the modules kweino, kwfantasy, kwgenkit, kwgosdk and kwmcpgo below this
-// package. To write one for another framework, see [Order].
+// package. For another framework, or a loop with a tool type of its own, see [Order].
 package adapter
 
 import (
+	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -25,51 +25,45 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/keywave-go/keywave/exec"
-	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool/keys"
 	"github.com/keywave-go/keywave/tool/rules"
 )
 
-// A Config declares what tools use. A tool that it does not declare runs alone, and so does a call
-// whose arguments do not fit its declaration.
+// A Config declares what tools use. A tool that it does not declare runs alone. A call whose
+// arguments do not fit its rule claims the most that the rule can mean, such as all files.
 type Config struct {
 	Rules rules.Rules
 
 	// Root is the directory in which the tools work, from [keys.OpenRoot]. The default is the
-	// working directory. A call with a path outside of it runs alone.
+	// working directory. A call with a path outside of it claims all files. Relative paths must
+	// start where they do for the tools: if that is a subdirectory, use [keys.Root.At].
 	Root rules.Paths
+
+	// RootContext replaces Root if the directory depends on the session. It is called for tools
+	// whose rule has a path, as often as a [ContextFunc]. Return a root that is already open: the
+	// guard does not close it. With an error, the call is not run.
+	RootContext func(ctx context.Context) (rules.Paths, error)
 
 	// Funcs declares tools, by their names, for which no rule fits. It takes precedence over Rules.
 	Funcs map[string]Func
+
+	// ContextFuncs is Funcs for tools whose claims depend on the context, or need a look-up.
+	ContextFuncs map[string]ContextFunc
 
 	Limits []Limit
 
 	// Observer follows each call. Package tool/kwotel has one for OpenTelemetry.
 	Observer Observer
 
-	// Options are those of [exec.NewGate], such as [exec.In] to keep calls apart from those of
-	// other Guards or processes. [exec.Name] has no effect: each Order gets a unique name.
+	// Options are those of [exec.NewGate]. [exec.Tenant] lets each tenant wait only for its own
+	// calls, [exec.StrictNesting] protects sub-agents, and [exec.In] keeps calls apart from those
+	// of other Guards or processes. [exec.Name] has no effect: each Order gets a unique name.
 	Options []exec.Option
 }
 
-// A Func says what a call uses. It is called more than once for a call, and must be quick and safe
-// for concurrent use. If it returns an error or panics, the call runs alone.
-type Func func(arguments json.RawMessage) (plan.Call, error)
-
-// Typed returns a [Func] that decodes the arguments for f.
-func Typed[In any](f func(In) (plan.Call, error)) Func {
-	return func(arguments json.RawMessage) (plan.Call, error) {
-		var in In
-		if err := json.Unmarshal(arguments, &in); err != nil {
-			return plan.Call{}, err
-		}
-		return f(in)
-	}
-}
-
-// A Limit bounds how many calls of some tools run at once, in all messages of a [Guard].
-// A tool can be in one Limit only. A call stops counting when it makes guarded calls of its own, as
-// a sub-agent does: otherwise they could wait for it forever.
+// A Limit bounds how many calls of some tools run at once, in all messages and tenants of a [Guard].
+// A tool can be in one Limit only. A sub-agent counts for as long as it runs. Its inner calls in
+// the same Limit can use its permit, so that they do not wait for it forever.
 type Limit struct {
 	Max   int
 	Tools []string // exact names of declared tools
@@ -77,6 +71,9 @@ type Limit struct {
 
 // A Guard keeps conflicting calls apart. Use one for all agents, sessions and servers that share
 // resources. It is safe for concurrent use, and needs no Close.
+//
+// The exception is an agent and an MCP server that this agent calls. Give each a Guard of its own.
+// Otherwise the server waits for the claims that the agent holds for the same call.
 type Guard struct {
 	config Config
 	name   string // tells its orders from those of other processes
@@ -85,10 +82,11 @@ type Guard struct {
 
 // New returns a Guard, or an error that says what is wrong with the Config.
 func New(c Config) (*Guard, error) {
-	if err := c.Rules.Check(); err != nil {
+	if err := c.checkDeclarations(); err != nil {
 		return nil, fmt.Errorf("adapter: %w", err)
 	}
 	c.Rules, c.Funcs = maps.Clone(c.Rules), maps.Clone(c.Funcs)
+	c.ContextFuncs = maps.Clone(c.ContextFuncs)
 	c.Options = append([]exec.Option{exec.In(exec.NewDomain())}, c.Options...)
 	for _, l := range c.Limits {
 		if err := c.checkLimit(l); err != nil {
@@ -99,7 +97,8 @@ func New(c Config) (*Guard, error) {
 	if _, err := exec.NewGate(c.Options...); err != nil {
 		return nil, fmt.Errorf("adapter: %w", err)
 	}
-	if c.Root == nil && usePaths(c.Rules) {
+	needsRoot := slices.ContainsFunc(slices.Collect(maps.Values(c.Rules)), usesPaths)
+	if needsRoot && c.Root == nil && c.RootContext == nil {
 		root, err := keys.OpenRoot(".")
 		if err != nil {
 			return nil, fmt.Errorf("adapter: %w", err)
@@ -109,7 +108,7 @@ func New(c Config) (*Guard, error) {
 	return &Guard{config: c, name: rand.Text()[:8]}, nil
 }
 
-func (c Config) checkLimit(l Limit) error {
+func (c *Config) checkLimit(l Limit) error {
 	if l.Max < 1 || len(l.Tools) == 0 {
 		return errors.New("it needs a tool, and a Max of at least 1")
 	}
@@ -118,39 +117,47 @@ func (c Config) checkLimit(l Limit) error {
 			return fmt.Errorf("%q is a pattern: name each tool", name)
 		}
 		// An undeclared tool runs alone, so a limit for one is a mistake.
-		if _, ok := c.Rules.Find(name); !ok && c.Funcs[name] == nil {
-			return fmt.Errorf("%q is not declared in Rules or Funcs", name)
+		if _, ok := c.Rules.Find(name); !ok && !c.hasFunc(name) {
+			return fmt.Errorf("%q is not declared in Rules, Funcs or ContextFuncs", name)
+		}
+		if c.rule(name).Immediate {
+			return fmt.Errorf("%q is immediate, so it cannot wait for a permit", name)
 		}
 	}
 	return nil
 }
 
-func usePaths(all rules.Rules) bool {
-	isPath := func(u rules.Use) bool { return u.Key == "" && u.URL == "" }
-	for _, r := range all {
-		if slices.ContainsFunc(slices.Concat(r.Reads, r.Writes), isPath) {
-			return true
+func (c *Config) checkDeclarations() error {
+	if c.Root != nil && c.RootContext != nil {
+		return errors.New("set Root or RootContext, not both")
+	}
+	for name := range c.ContextFuncs {
+		if c.Funcs[name] != nil {
+			return fmt.Errorf("%q is in both Funcs and ContextFuncs", name)
 		}
 	}
-	return false
+	return c.Rules.Check()
 }
 
-// Classify returns what a call uses. An error says why the call runs alone.
-func (g *Guard) Classify(c Call) (class plan.Call, err error) {
-	defer func() {
-		if v := recover(); v != nil {
-			err = fmt.Errorf("the declaration of %q panicked: %v", c.Name, v)
-		}
-		if err != nil {
-			class = plan.Call{}
-		}
-	}()
-	classify := g.config.Funcs[c.Name]
-	if classify == nil {
-		classify = g.config.Rules.Classify(c.Name, g.config.Root)
+func (c *Config) hasFunc(tool string) bool {
+	return c.Funcs[tool] != nil || c.ContextFuncs[tool] != nil
+}
+
+// rule returns the rule that applies to a tool, or the zero Rule.
+func (c *Config) rule(tool string) rules.Rule {
+	if c.hasFunc(tool) {
+		return rules.Rule{}
 	}
-	if c.Arguments == "" {
-		c.Arguments = "{}"
-	}
-	return classify(json.RawMessage(c.Arguments))
+	rule, _ := c.Rules.Find(tool)
+	return rule
+}
+
+// needsContext reports whether the calls of a tool can be classified only with their context.
+func (c *Config) needsContext(tool string) bool {
+	return c.ContextFuncs[tool] != nil || c.RootContext != nil && usesPaths(c.rule(tool))
+}
+
+func usesPaths(r rules.Rule) bool {
+	isPath := func(u rules.Use) bool { return u.Key == "" && u.URL == "" }
+	return slices.ContainsFunc(r.Reads, isPath) || slices.ContainsFunc(r.Writes, isPath)
 }
