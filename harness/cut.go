@@ -16,12 +16,13 @@ const minResult = 200
 // candidate gives, so what a cut means is defined in package session alone.
 type cutter struct {
 	turns  []*session.Turn
-	now    session.Cut
-	newest int // the number of the last step that has an answer
+	logged session.Cut // the cut in the log
+	now    session.Cut // the candidate
+	newest int         // the number of the last step that has an answer
 }
 
-func newCutter(v *session.View) cutter {
-	c := cutter{turns: v.Turns, now: v.Cut}
+func newCutter(v *session.View, now session.Cut) cutter {
+	c := cutter{turns: v.Turns, logged: v.Cut, now: now}
 	for _, t := range v.Turns {
 		for _, s := range t.Steps {
 			if s.Message != nil {
@@ -42,9 +43,9 @@ func (c cutter) size(cut session.Cut) int { return sizeOf(Request{Messages: c.me
 // costs the provider's cache, so it must make room for many steps.
 func (c cutter) next() (session.Cut, bool) {
 	if c.now.Steps >= c.newest {
-		return c.now, false
+		return c.clipMessages()
 	}
-	all := session.Cut{Steps: c.newest}
+	all := c.with(c.newest, 0)
 	total, fixed, withNewest := c.size(c.now), c.size(all), c.size(c.with(c.newest-1, 0))
 	old, newest := total-withNewest, withNewest-fixed
 
@@ -60,9 +61,21 @@ func (c cutter) next() (session.Cut, bool) {
 	return all, true
 }
 
+// last returns the cut that leaves out all that can be left out.
+func (c cutter) last() session.Cut {
+	for {
+		cut, found := c.clipMessages()
+		if !found {
+			return c.with(c.newest, 0)
+		}
+		c.now = cut
+	}
+}
+
 // with returns the current cut, extended to the given steps and results.
 func (c cutter) with(steps, results int) session.Cut {
 	cut := session.Cut{Steps: max(steps, c.now.Steps), Results: max(results, c.now.Results), Bytes: map[int]int{}}
+	cut.Messages = c.now.Messages
 	maps.Copy(cut.Bytes, c.now.Bytes)
 	maps.DeleteFunc(cut.Bytes, func(step, _ int) bool { return step <= cut.Steps })
 	return cut
@@ -107,5 +120,8 @@ func describeCut(cut session.Cut) string {
 			break
 		}
 	}
-	return "The context is full. The model no longer sees " + strings.Join(parts, " or ") + "."
+	if len(cut.Messages) > 0 {
+		parts = append(parts, fmt.Sprintf("the middle of %d of your messages", len(cut.Messages)))
+	}
+	return "The model no longer sees " + strings.Join(parts, " or ") + "."
 }

@@ -21,7 +21,16 @@
 // If the model returns [ErrTooLong], the agent shortens the conversation and asks again. It leaves
 // out old results, and if that is not enough, old steps. If the newest results take most of the
 // room, it leaves out their middle. A note stands in place of each part; nothing is summarized.
-// The instructions and the user's messages stay, so they must fit.
+// The instructions stay, and so does what a person has said: messages, refusals and their reasons.
+//
+// Not every server says why it refuses. So the agent also tries shorter requests after an answer
+// that was cut off before it began, and after a refusal that package openai cannot explain. It
+// keeps a cut only if the server then answers.
+//
+// If a new message of the user does not fit even then, [Agent.Ask] returns ErrTooLong, and the
+// session can go on. A later turn tries the whole message again, in case the model has changed,
+// and then keeps only its first and last 1,000 bytes. Long messages that the model has answered
+// are shortened like that only if they leave no room even for a short one.
 //
 // Each cut takes about half, and between cuts a request only grows at its end, so the caches of
 // providers keep working. The log keeps everything.

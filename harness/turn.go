@@ -22,7 +22,8 @@ import (
 //     CutOff and StopReason, and return no error. The last call does not run then, nor does one
 //     whose arguments are not a whole object. Without calls, the turn ends with [ErrCutOff].
 //   - Set Usage if the provider counts tokens. Its Input includes those from a cache.
-//   - If the conversation is too long, return an error that wraps [ErrTooLong].
+//   - If the conversation is too long, return an error that wraps [ErrTooLong]. Do so also if
+//     that is only a likely cause: the agent keeps a cut only if the shorter request succeeds.
 //   - Any other error ends the turn. So first repeat a request that can succeed later: the provider
 //     is busy, has failed, or cannot be reached. Do not repeat it after the first call of Stream,
 //     because the user would see the text twice.

@@ -4,8 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
+	"sync/atomic"
 
-	"github.com/keywave-go/keywave/harness/internal/toolong"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -15,35 +16,59 @@ import (
 // [Agent.Ask] returns ErrTooLong only if there is nothing more to leave out.
 var ErrTooLong = errors.New("the conversation is too long for the model")
 
-// ask sends the conversation to the model, and shortens it as often as it takes.
+// minSuspectTokens is the size from which a conversation may be too long for some model.
+const minSuspectTokens = 1000
+
+// ask sends the conversation to the model, and shortens it as often as it takes. A cut enters the
+// log only when the model accepts the request, so cuts that do not help lose nothing.
 func (s *step) ask(r Request) (session.Message, error) {
-	var before session.Cut
-	s.log.View(func(v *session.View) { before = v.Cut })
-	for shortened := false; s.ctx.Err() == nil; shortened = true {
-		r.Messages = s.log.Messages()
+	var cut session.Cut
+	s.log.View(func(v *session.View) { cut = v.Cut })
+	var refused *response // the first one
+	accept := func() error { return nil }
+	for s.ctx.Err() == nil {
+		s.log.View(func(v *session.View) { r.Messages = newCutter(v, cut).messages(cut) })
 		size := sizeOf(r)
-		var refusal error
 		if !s.overWindow(size, r.Tools) {
-			m, err := s.config.Model(s.ctx, r)
-			if err == nil {
-				return m, s.checkCount(size, m.Usage.Input)
+			got := s.send(r, accept)
+			if got.succeeded() {
+				if err := accept(); err != nil {
+					return got.message, err
+				}
+				return got.message, s.checkCount(size, got.message.Usage.Input)
 			}
-			if !errors.Is(err, ErrTooLong) && !toolong.Match(err.Error()) {
-				return m, fmt.Errorf("model: %w", err)
+			worthTrying := refused != nil || sizeOf(Request{Messages: r.Messages}).tokens() >= minSuspectTokens
+			mayBeTooLong := got.tooLong() || got.unexplained() && worthTrying
+			if !mayBeTooLong {
+				return got.failure()
 			}
-			refusal = err
+			if refused == nil {
+				refused = &got
+			}
 		}
-		var cut session.Cut
 		found := false
-		s.log.View(func(v *session.View) { cut, found = newCutter(v).next() })
+		s.log.View(func(v *session.View) { cut, found = newCutter(v, cut).next() })
 		if !found {
-			return session.Message{}, s.giveUp(refusal, before, shortened)
+			return s.giveUp(refused)
 		}
-		if err := s.apply(cut, describeCut(cut)); err != nil {
-			return session.Message{}, err
-		}
+		accept = sync.OnceValue(func() error { return s.recordCut(cut, refused) })
 	}
 	return session.Message{}, s.ctx.Err()
+}
+
+// send asks the model once. It calls accept before any text, so that people see a cut first.
+func (s *step) send(r Request, accept func() error) response {
+	var streamed atomic.Bool
+	stream := r.Stream
+	r.Stream = func(text string) {
+		if text != "" {
+			streamed.Store(true)
+			_ = accept() // if the log has failed, so does its next event
+		}
+		stream(text)
+	}
+	message, err := s.config.Model(s.ctx, r)
+	return response{message: message, err: err, streamed: streamed.Load()}
 }
 
 // overWindow reports whether a request is too large for [Config.Window], and can be made to fit. If
@@ -55,29 +80,40 @@ func (s *step) overWindow(request size, tools []*tool.Tool) bool {
 	}
 	least := Request{Tools: tools}
 	s.log.View(func(v *session.View) {
-		c := newCutter(v)
-		least.Messages = c.messages(session.Cut{Steps: c.newest})
+		c := newCutter(v, v.Cut)
+		least.Messages = c.messages(c.last())
 	})
 	return sizeOf(least).tokens() <= room
 }
 
-func (s *step) apply(cut session.Cut, text string) error {
+// recordCut adds a cut to the log. Refused is nil if only [Config.Window] has caused it.
+func (s *step) recordCut(cut session.Cut, refused *response) error {
+	cause := "The context is full. "
+	if refused != nil && !refused.tooLong() {
+		cause = "The context seems to be full: the server has answered only a shorter request. "
+	}
 	s.last = count{}
-	_, err := s.log.Append(session.Event{Type: session.Shortened, At: s.at, Cut: &cut, Text: text})
+	_, err := s.log.Append(session.Event{Type: session.Shortened, At: s.at, Cut: &cut, Text: cause + describeCut(cut)})
 	return err
 }
 
-// giveUp takes back the cuts that have not helped, so that a larger model can continue with more.
-func (s *step) giveUp(refusal error, before session.Cut, shortened bool) error {
-	if !errors.Is(refusal, ErrTooLong) {
-		refusal = fmt.Errorf("%w: %w", ErrTooLong, refusal)
+// giveUp returns the outcome of a request that no cut has helped.
+func (s *step) giveUp(refused *response) (session.Message, error) {
+	if !refused.tooLong() {
+		return refused.failure()
 	}
-	err := fmt.Errorf("model: %w; the instructions, tools and messages of the user alone do not fit: "+
-		"use a model with a larger context, fewer tools or a new session", refusal)
-	if shortened {
-		err = errors.Join(err, s.apply(before, "Shortening the conversation did not help, and is undone."))
+	err := refused.err
+	if !errors.Is(err, ErrTooLong) {
+		err = fmt.Errorf("%w: %w", ErrTooLong, err)
 	}
-	return err
+	advice := "use a model with a larger context, fewer tools or a new session"
+	s.log.View(func(v *session.View) {
+		if len(newCutter(v, v.Cut).longMessages().current) > 0 {
+			advice = "use a model with a larger context, or go on, and the middle of your long message is left out"
+		}
+	})
+	return session.Message{}, fmt.Errorf(
+		"model: %w; the instructions, tools and messages of the user alone do not fit: %s", err, advice)
 }
 
 // A count has the tokens of a request: those estimated for its text, and those that were counted.

@@ -9,7 +9,7 @@ import (
 )
 
 // A Cut says what is left out of a conversation that is too long for the model. A note stands in
-// place of each part. Messages of the user always stay. A Cut replaces the one before it.
+// place of each part. A Cut replaces the one before it.
 //
 // The steps that have an answer are numbered from 1, through all turns.
 type Cut struct {
@@ -19,6 +19,9 @@ type Cut struct {
 	// Bytes says, for the number of a step, how much stays of each of its results and notes: the
 	// beginning and the end of the text.
 	Bytes map[int]int `json:"bytes,omitempty"`
+
+	// Messages says the same for messages of the user, by their Seq. All others stay whole.
+	Messages map[uint64]int `json:"messages,omitempty"`
 }
 
 // These notes are part of the format, because the same log must give the same conversation.
@@ -28,18 +31,25 @@ const (
 	resultLeftOut = "[This result is left out, because the context is full.]"
 	bytesLeftOut  = "\n[%d bytes are left out, because the context is full. Ask for less at a time.]\n"
 	fileLeftOut   = "\n[Files are left out, because the context is full.]"
+
+	errorLeftOut   = "[The call failed. This result is left out, because the context is full.]"
+	messageLeftOut = "\n[%d bytes of this message are left out, because it does not fit the context.]\n"
 )
 
 // result returns what stays of a result of a step.
-func (c Cut) result(step int, content []tool.Block) []tool.Block {
-	if step <= c.Results && length(content) > len(resultLeftOut) {
-		return []tool.Block{{Text: resultLeftOut}}
+func (c Cut) result(step int, r *tool.Result) []tool.Block {
+	note := resultLeftOut
+	if r.IsError { // some providers have no field for it
+		note = errorLeftOut
 	}
-	return clip(content, c.Bytes[step])
+	if step <= c.Results && length(r.Content) > len(note) {
+		return []tool.Block{{Text: note}}
+	}
+	return clip(r.Content, c.Bytes[step], bytesLeftOut)
 }
 
 // clip returns at most limit bytes of content, and a note on the rest. 0 is no limit.
-func clip(content []tool.Block, limit int) []tool.Block {
+func clip(content []tool.Block, limit int, note string) []tool.Block {
 	if limit <= 0 || length(content) <= limit {
 		return content
 	}
@@ -47,7 +57,7 @@ func clip(content []tool.Block, limit int) []tool.Block {
 	if len(text) > limit {
 		head := strings.ToValidUTF8(text[:limit/2], "")
 		tail := strings.ToValidUTF8(text[len(text)-limit/2:], "")
-		text = head + fmt.Sprintf(bytesLeftOut, len(text)-len(head)-len(tail)) + tail
+		text = head + fmt.Sprintf(note, len(text)-len(head)-len(tail)) + tail
 	}
 	if slices.ContainsFunc(content, func(b tool.Block) bool { return b.File != nil }) {
 		text += fileLeftOut

@@ -73,6 +73,9 @@ func (m Message) Text() string {
 // of the user follow each other. A message of the user can follow results, which a few servers
 // refuse. A message whose calls are not committed yet is left out. The same log always gives the
 // same messages.
+//
+// If a person has refused a call and no result shows that with the whole reason, a message of the
+// user repeats it.
 func (v *View) Messages() []Message {
 	c := conversation{cut: v.Cut, gapNote: stepsLeftOut}
 	for _, t := range v.Turns {
@@ -97,22 +100,24 @@ func (c *conversation) step(s *Step) {
 	if c.steps > c.cut.Steps || c.steps == 0 { // notes belong to the results of the step before
 		for _, n := range s.Notes {
 			c.user(tool.Block{Text: "Note from " + n.Source + ":"})
-			c.user(clip(n.Content, c.cut.Bytes[c.steps])...)
+			c.user(clip(n.Content, c.cut.Bytes[c.steps], bytesLeftOut)...)
 		}
 	}
 	for _, m := range s.Told {
 		c.noteGap()
-		c.user(m.Content...)
+		c.user(clip(m.Content, c.cut.Messages[m.Seq], messageLeftOut)...)
 	}
 	if s.Message == nil {
 		return
 	}
-	if c.steps++; c.steps <= c.cut.Steps {
+	c.steps++
+	if c.steps <= c.cut.Steps {
 		c.gap++
-		return
+	} else {
+		c.noteGap()
+		c.assistant(s)
 	}
-	c.noteGap()
-	c.assistant(s)
+	c.repeatRefusals(s)
 }
 
 // noteGap adds a note in place of the steps that were just left out.
@@ -141,6 +146,9 @@ func (c *conversation) user(content ...tool.Block) {
 
 // assistant adds the answer of a step and the results of its calls.
 func (c *conversation) assistant(s *Step) {
+	if !s.complete() {
+		return
+	}
 	m := *s.Message
 	m.Content = withoutEmpty(m.Content)
 	if len(m.Content)+len(m.Calls)+len(m.Native) == 0 {
@@ -149,9 +157,6 @@ func (c *conversation) assistant(s *Step) {
 	m.Calls = nil
 	results := Message{Role: RoleTool}
 	for _, call := range s.Calls {
-		if call.Committed.IsZero() {
-			return
-		}
 		made := call.Call
 		made.ID = c.unique(made.ID, call.At)
 		made.Name = refused.ReplaceAllLiteralString(made.Name, "_")
@@ -164,7 +169,7 @@ func (c *conversation) assistant(s *Step) {
 			made.Arguments = "{}"
 		}
 		m.Calls = append(m.Calls, made)
-		content := withoutEmpty(c.cut.result(c.steps, call.Result.Content))
+		content := withoutEmpty(c.cut.result(c.steps, call.Result))
 		if len(content) == 0 {
 			content = tool.Text("(no output)").Content
 		}

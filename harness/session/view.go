@@ -71,6 +71,13 @@ type Step struct {
 	Responded time.Time      `json:"responded,omitzero"`
 	Message   *Message       `json:"message,omitempty"` // nil: there is no answer
 	Calls     []*Call        `json:"calls,omitempty"`
+
+	refused []*Call // by a person, also among the calls that bodies have made
+}
+
+// complete reports whether every call of the step has its final result.
+func (s *Step) complete() bool {
+	return !slices.ContainsFunc(s.Calls, func(c *Call) bool { return c.Committed.IsZero() })
 }
 
 // A Call is a call of the model, or one that the body of another call has made. A time that it has not reached is zero. A call
@@ -83,6 +90,7 @@ type Call struct {
 	Asked     time.Time  `json:"asked,omitzero"`
 	Answered  time.Time  `json:"answered,omitzero"`
 	Allowed   bool       `json:"allowed,omitempty"`  // the answer
+	Reply     string     `json:"reply,omitempty"`    // what the person said with the answer
 	Started   time.Time  `json:"started,omitzero"`   // zero: the body did not run
 	Progress  string     `json:"progress,omitempty"` // the last report of the body
 	Settled   time.Time  `json:"settled,omitzero"`
@@ -319,7 +327,7 @@ func (v *View) stage(e Event) error {
 	case Asked:
 		c.Asked, c.Question = e.Time, e.Text
 	case Answered:
-		c.Answered, c.Allowed = e.Time, e.Allowed
+		v.answered(c, e)
 	case Started:
 		c.Started = e.Time
 	case Progressed:
@@ -328,6 +336,13 @@ func (v *View) stage(e Event) error {
 		c.Settled, c.Result = e.Time, e.Result
 	}
 	return nil
+}
+
+func (v *View) answered(c *Call, e Event) {
+	c.Answered, c.Allowed, c.Reply = e.Time, e.Allowed, e.Text
+	if !e.Allowed && v.step != nil {
+		v.step.refused = append(v.step.refused, c)
+	}
 }
 
 func (c *Call) endWait(t time.Time) {
