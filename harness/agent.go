@@ -50,6 +50,10 @@ type Config struct {
 	Domain    exec.Domain           // keeps calls apart from those of other agents, see [exec.In]
 	Shared    *semaphore.Weighted   // bounds the bodies of several agents, see [exec.Shared]
 
+	// Options apply to the calls of each step, such as [exec.Tenant] and [exec.Group]. An option
+	// wins over a field above with the same purpose. [exec.Flush] is reserved for the log.
+	Options []exec.Option
+
 	// Stream gets the text of the model piece by piece, if the Model supports it.
 	Stream func(text string)
 }
@@ -108,7 +112,6 @@ func New(ctx context.Context, log *session.Log, config Config) (*Agent, error) {
 	}
 	a.options = []exec.Option{
 		exec.GracePeriod(cmp.Or(config.GracePeriod, DefaultGracePeriod)), exec.Name(config.Name),
-		exec.Flush(func(context.Context) error { return log.Sync() }),
 	}
 	if config.Admission != nil {
 		a.options = append(a.options, exec.Admit(config.Admission))
@@ -119,6 +122,8 @@ func New(ctx context.Context, log *session.Log, config Config) (*Agent, error) {
 	if config.Shared != nil {
 		a.options = append(a.options, exec.Shared(config.Shared))
 	}
+	a.options = append(a.options, config.Options...)
+	a.options = append(a.options, exec.Flush(func(context.Context) error { return log.Sync() }))
 	if err := a.end(ctx, session.EndInterrupted, ""); err != nil {
 		return nil, fmt.Errorf("new agent: %w", err)
 	}

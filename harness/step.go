@@ -25,6 +25,9 @@ type step struct {
 // A stepKey finds the step of an agent in a context. Each agent has its own, because the tools of one can ask another.
 type stepKey struct{ *Agent }
 
+// CallScoped makes [exec.Detach] hide the step, so that detached work can ask the agent.
+func (stepKey) CallScoped() {}
+
 // stepOf returns the step of the agent that a context belongs to, or nil.
 func (a *Agent) stepOf(ctx context.Context) *step {
 	s, _ := ctx.Value(stepKey{a}).(*step)
@@ -138,6 +141,7 @@ func wait(at string, w exec.Wait) *session.Wait {
 		out.Key = sharedKey(w.Call.Mine, w.Call.Other)
 	case exec.WaitDomain:
 		out.Key = sharedKey(w.Block.Mine, w.Block.Other)
+		out.Process = w.Block.Process
 	}
 	return out
 }

@@ -87,6 +87,9 @@ type Wait struct {
 	Text string `json:"text"`           // such as "call 2 (write a.go)"
 	Call string `json:"call,omitempty"` // Event.At of the call that this one waits for, if it belongs to this session
 	Key  string `json:"key,omitempty"`  // the resource key that both calls use
+
+	// Process is the other process on this machine that the call waits for, or 0.
+	Process int `json:"process,omitempty"`
 }
 
 // format is what the first event of a log says.
