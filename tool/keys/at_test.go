@@ -19,7 +19,7 @@ func TestAtMovesTheBaseButNotTheBoundary(t *testing.T) {
 			assert.Equal(t, follow(t, root, rel), follow(t, view, path), path)
 		}
 		_, err = view.Follow("../../../g")
-		assert.ErrorIs(t, err, errOutside)
+		assert.ErrorIs(t, err, ErrOutside)
 
 		sibling, err := view.At("../new")
 		require.NoError(t, err)

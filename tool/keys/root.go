@@ -136,9 +136,11 @@ func (r *Root) Follow(path string) (Path, error) { return r.resolve(path, true) 
 // itself.
 func (r *Root) NoFollow(path string) (Path, error) { return r.resolve(path, false) }
 
+// ErrOutside is wrapped by the error for a path that leads out of the root.
+var ErrOutside = errors.New("it leads out of the root")
+
 var (
 	errInvalid = errors.New("want a path such as src/a.go, or . for the root")
-	errOutside = errors.New("it leads out of the root")
 	errTooLong = errors.New("it has too many names or links")
 	errHome    = errors.New("~ is not expanded: write a path from the root, or ./~ for a file named ~")
 	errShort   = errors.New("it has a short name: use the whole name")
@@ -241,11 +243,11 @@ func (r *Root) names(path string) ([]string, error) {
 		return r.enter(path, nil)
 	}
 	if filepath.VolumeName(path) != "" || os.IsPathSeparator(path[0]) { // C:a and \a on Windows
-		return nil, errOutside
+		return nil, ErrOutside
 	}
 	path = filepath.Join(r.base, path)
 	if !filepath.IsLocal(path) {
-		return nil, errOutside
+		return nil, ErrOutside
 	}
 	return split(path), nil
 }
@@ -264,7 +266,7 @@ func (r *Root) enter(abs string, rest []string) ([]string, error) {
 		case err == nil && os.SameFile(info, root):
 			return rest, nil
 		case err != nil || len(rest) == 0:
-			return nil, errOutside
+			return nil, ErrOutside
 		}
 		at += rest[0] + string(filepath.Separator) // not joined: behind a link, ".." is the parent of its target
 		rest = rest[1:]

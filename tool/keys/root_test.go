@@ -147,7 +147,7 @@ func TestReplacedRoot(t *testing.T) {
 	fill(t, dir, "p/a -> b")
 	assert.Equal(t, "a", follow(t, r, "a").Rel)
 	_, err := r.Follow(dir + "/p/a")
-	require.ErrorIs(t, err, errOutside)
+	require.ErrorIs(t, err, ErrOutside)
 }
 
 // anyCase finds a file by every spelling, without a common inode number, as exfat-fuse does.
@@ -249,6 +249,6 @@ func FuzzFollow(f *testing.F) {
 		require.True(t, filepath.IsLocal(p.Rel))
 		require.Equal(t, Path{Rel: p.Rel, Key: p.Key}, follow(t, r, "./"+p.Rel))
 		_, err = r.Lstat(p.Rel)
-		require.NotErrorIs(t, err, errOutside)
+		require.NotErrorIs(t, err, ErrOutside)
 	})
 }
