@@ -21,6 +21,7 @@ func run(ctx context.Context, bash, dir, command string, o options) (output, err
 	cmd := bashCommand(bash, command)
 	cmd.Dir, cmd.Env = dir, append(environment(), machine.Env()...)
 	cmd.Env = append(cmd.Env, "PWD="+bashPath(dir)) // bash believes a PWD with links
+	cmd.Env = append(cmd.Env, o.env...)
 	cmd.Stdout, cmd.Stderr = &text, &text
 	cmd.WaitDelay = group.Grace
 	processes, unwatch, err := start(ctx, cmd, o.leaseTime)
