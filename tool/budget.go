@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"math"
+	"strings"
 	"unicode/utf8"
 )
 
@@ -14,45 +16,119 @@ type Budget struct {
 	Result  int // of one result
 	Message int // of all results of a message; earlier results take what they need first
 
+	// Small raises the 512 bytes that are kept of each result. So a result up to this size stays
+	// whole, however large the results before it are.
+	Small int
+
+	// Files gives images and other files a limit of their own: the bytes of Data in all results
+	// of a message. A file that does not fit is left out, and its result says so. If Files is
+	// zero, files count against Result and Message, with their size in base64.
+	Files int
+
 	// Spill keeps a whole result that is about to be shortened. It returns where the model finds it.
 	Spill func(ctx context.Context, c *Invocation, r Result) (where string, err error)
 }
 
 // bounded reports whether the budget can shorten a result.
-func (b *Budget) bounded() bool { return b.Result > 0 || b.Message > 0 }
+func (b *Budget) bounded() bool { return b.Result > 0 || b.Message > 0 || b.Files > 0 }
 
 // leastShown is how many bytes of a result are always shown.
 const leastShown = 512
 
-// shorten applies the budget to a result. The calls after it keep at least leastShown each.
-func (m *message) shorten(ctx context.Context, j *job, r Result) Result {
-	budget, size, most := &j.lane.pipeline.Budget, sizeOf(r.Content), -1
-	if budget.Result > 0 {
-		most = max(budget.Result, leastShown)
-	}
-	if budget.Message > 0 {
-		share := max(m.left-leastShown*(m.pending-1), leastShown)
-		if most < 0 || share < most {
-			most = share
-		}
-	}
-	if most >= 0 && size > most {
-		where := ""
-		if budget.Spill != nil {
-			kept, err := safely(func() (string, error) { return budget.Spill(ctx, j.call, r) })
-			where = " The whole result: " + shorten(kept, 200)
-			if err != nil {
-				where = " The whole result could not be kept: " + shorten(fmt.Sprint(err), 200)
-			}
-		}
-		if own := j.shortenedByTool(r, most, where); own != nil {
-			r.Content = own
+// split separates the files that count against Files from the blocks that count as text.
+func (b *Budget) split(content []Block) (text, files []Block) {
+	for _, block := range content {
+		if b.countsAsFile(block) {
+			files = append(files, block)
 		} else {
-			r.Content = shortenContent(r.Content, size, most, where)
+			text = append(text, block)
 		}
 	}
-	m.spend(r)
+	return text, files
+}
+
+func (b *Budget) countsAsFile(block Block) bool {
+	return b.Files > 0 && block.File != nil && len(block.File.Data) > 0
+}
+
+// shorten applies the budget to a result.
+func (m *message) shorten(ctx context.Context, j *job, r Result) Result {
+	budget := &j.lane.pipeline.Budget
+	text, files := budget.split(r.Content)
+	size, room := sizeOf(text), m.roomForText(budget)
+	roomForFiles := max(budget.Files-m.fileBytes, 0)
+	if size <= room && dataSize(files) <= roomForFiles {
+		m.spend(budget, r)
+		return r
+	}
+	where := j.spill(ctx, r)
+	if size > room {
+		shorter, _ := budget.split(j.shortenedByTool(r, room, where))
+		if shorter == nil {
+			shorter = shortenContent(text, size, room, where)
+		}
+		r.Content = append(shorter, files...)
+	}
+	r.Content = budget.limitFiles(r.Content, roomForFiles, where)
+	m.spend(budget, r)
 	return r
+}
+
+// roomForText returns how many bytes the next result may have. It leaves each later call the
+// least that is kept of a result.
+func (m *message) roomForText(b *Budget) int {
+	least := max(b.Small, leastShown)
+	room := math.MaxInt
+	if b.Result > 0 {
+		room = b.Result
+	}
+	if b.Message > 0 {
+		room = min(room, m.left-least*(m.pending-1))
+	}
+	return max(room, least)
+}
+
+// spill passes a whole result to [Budget.Spill], and returns a sentence on where it is.
+func (j *job) spill(ctx context.Context, r Result) string {
+	spill := j.lane.pipeline.Budget.Spill
+	if spill == nil {
+		return ""
+	}
+	kept, err := safely(func() (string, error) { return spill(ctx, j.call, r) })
+	if err != nil {
+		return " The whole result could not be kept: " + shorten(fmt.Sprint(err), 200)
+	}
+	return " The whole result: " + shorten(kept, 200)
+}
+
+// limitFiles leaves out the files for which there is no room, and adds a notice that names them.
+func (b *Budget) limitFiles(content []Block, room int, where string) []Block {
+	var kept []Block
+	var dropped []string
+	for _, block := range content {
+		switch {
+		case !b.countsAsFile(block):
+			kept = append(kept, block)
+		case len(block.File.Data) <= room:
+			kept = append(kept, block)
+			room -= len(block.File.Data)
+		default:
+			dropped = append(dropped, block.text())
+		}
+	}
+	if len(dropped) == 0 {
+		return kept
+	}
+	names := shorten(strings.Join(dropped, " "), 300)
+	notice := fmt.Sprintf("[Left out, because the files of one message can have %d bytes: %s.%s]", b.Files, names, where)
+	return append(kept, Block{Text: notice})
+}
+
+func dataSize(files []Block) (n int) {
+	for _, b := range files {
+		n += len(b.File.Data)
+	}
+	return n
 }
 
 // shortenedByTool returns the content that [Spec.Shorten] makes of a result, or nil.
@@ -73,9 +149,11 @@ func (j *job) shortenedByTool(r Result, most int, where string) []Block {
 }
 
 // spend takes a result that is final from the budget.
-func (m *message) spend(r Result) {
+func (m *message) spend(b *Budget, r Result) {
+	text, files := b.split(r.Content)
 	m.pending--
-	m.left -= sizeOf(r.Content)
+	m.left -= sizeOf(text)
+	m.fileBytes += dataSize(files)
 }
 
 // shortenContent returns at most as many bytes of the content, with a notice that says so.

@@ -2,6 +2,8 @@ package tool_test
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -38,4 +40,60 @@ func TestAToolShortensItsResult(t *testing.T) {
 
 	excess = 1
 	assert.Contains(t, run(t, p, tools, message...)[0].Text(), "of its 5000 bytes are shown")
+}
+
+// returning returns tools and a message whose calls have these contents.
+func returning(t *testing.T, contents ...[]tool.Block) (*tool.Set, []tool.Call) {
+	var tools []*tool.Tool
+	var names []string
+	for i, content := range contents {
+		name := fmt.Sprint("t", i)
+		names = append(names, name)
+		tools = append(tools, newTool(t, tool.Spec[none, tool.Result]{
+			Name: name,
+			Run:  func(context.Context, none) (tool.Result, error) { return tool.Result{Content: content}, nil },
+		}))
+	}
+	return newSet(t, tools...), calls(names...)
+}
+
+func TestSmallResultsStayWholeBesideLargeOnes(t *testing.T) {
+	large, small := tool.Text(strings.Repeat("x", 26_000)), tool.Text(strings.Repeat("y", 2994))
+	contents := slices.Repeat([][]tool.Block{large.Content}, 8)
+	tools, message := returning(t, append(contents, small.Content)...)
+	p := &tool.Pipeline{Budget: tool.Budget{Result: 50_000, Message: 200_000}}
+	assert.Contains(t, run(t, p, tools, message...)[8].Text(), "shortened", "without Small")
+
+	p.Budget.Small = 4000
+	results := run(t, p, tools, message...)
+	assert.Equal(t, small.Content, results[8].Content)
+	assert.InDelta(t, 199_000, len(strings.Join(texts(results), "")), 1000)
+}
+
+func TestFilesHaveALimitOfTheirOwn(t *testing.T) {
+	image := func(size int) tool.Block {
+		return tool.Block{File: &tool.File{MediaType: "image/png", Data: make([]byte, size)}}
+	}
+	caption, long := tool.Block{Text: "a cat"}, tool.Block{Text: strings.Repeat("x", 2000)}
+	tools, message := returning(t,
+		[]tool.Block{image(4000), caption},
+		[]tool.Block{long, image(4000)},
+		[]tool.Block{image(2001), image(2000), caption},
+	)
+	p := &tool.Pipeline{Budget: tool.Budget{Result: 1000, Message: 3000, Files: 10_000}}
+	results := run(t, p, tools, message...)
+	assert.Equal(t, []tool.Block{image(4000), caption}, results[0].Content)
+	assert.Contains(t, results[1].Content, image(4000))
+	assert.Contains(t, results[1].Text(), "of its 2000 bytes are shown")
+	notice := tool.Block{Text: "[Left out, because the files of one message can have 10000 bytes: [image/png, 2001 bytes].]"}
+	assert.Equal(t, []tool.Block{image(2000), caption, notice}, results[2].Content)
+
+	stored := run(t, new(tool.Pipeline), tools, message...)
+	copy(stored, results[:2])
+	finished, err := p.Finish(t.Context(), tools, message, stored, 2)
+	require.NoError(t, err)
+	assert.Equal(t, results, finished, "the files of committed results count after a restart")
+
+	p.Budget = tool.Budget{Files: 10_000}
+	assert.Equal(t, results[2], run(t, p, tools, message...)[2], "without a bound on text")
 }

@@ -198,8 +198,9 @@ type message struct {
 
 	seen int // how many results of the lane were known when the calls were made
 
-	left    int // bytes of its Budget
-	pending int // calls that are not committed
+	left      int // bytes of its Budget
+	fileBytes int // that count against Budget.Files
+	pending   int // calls that are not committed
 }
 
 // Finish returns the final results of a message whose bodies have run before, for example in a process that was killed. It
@@ -216,7 +217,7 @@ func (p *Pipeline) Finish(ctx context.Context, t Tools, calls []Call, results []
 	l, m := &Lane{number: lanes.Add(1), pipeline: p, tools: t}, &message{left: p.Budget.Message, pending: len(calls)}
 	for i, c := range calls {
 		if i < committed {
-			m.spend(results[i])
+			m.spend(&p.Budget, results[i])
 			continue
 		}
 		r, err := results[i].clean(c.Name)
