@@ -37,6 +37,10 @@ const maxCalls = 100_000
 // Pass the whole response: only there a provider says that it has cut off the last call. If it gives a reason that is not
 // known, the call counts as cut off. Wrong arguments are not an error here, but the result of their call.
 //
+// A stream can end between the name of a call and its arguments. So if a chat completion, its
+// message or an Anthropic message gives no reason for its end, a call without arguments counts as
+// cut off.
+//
 // A response without calls is an error if it has failed, is not finished, or was stopped by a
 // content filter. A limit of tokens is no error. A call that the host must answer and that is no
 // function, such as an apply_patch_call, is an error. Calls that the provider runs are left out.
@@ -52,6 +56,9 @@ func ParseCalls(response []byte) ([]Call, error) {
 type parser struct {
 	calls []Call
 	cause string // of a failure, in the words of the provider
+
+	// bare has the indexes of calls that look as they do in a stream before their arguments come.
+	bare []int
 }
 
 type object = map[string]jsontext.Value
@@ -110,6 +117,8 @@ func (p *parser) provider(o object) (ended jsontext.Value, err error) {
 		}
 		message, err := members(o["message"])
 		return o["done_reason"], cmp.Or(err, p.message(message))
+	case textAt(o["type"]) == "message" && o["stop_reason"] != nil && textAt(o["stop_reason"]) == "":
+		return o["stop_reason"], p.unfinishedMessage(o)
 	case present(o["tool_calls"]), present(o["content"]), present(o["role"]):
 		return o["stop_reason"], p.message(o)
 	case p.cause != "":
@@ -118,8 +127,34 @@ func (p *parser) provider(o object) (ended jsontext.Value, err error) {
 	return nil, errors.New(`there are no calls in it: want the response of a provider, or {"calls": [...]}`)
 }
 
+// unfinishedMessage reads an Anthropic message whose stream has not given the reason for its end.
+// Such a stream begins with no content, and each call in it with the input {}.
+func (p *parser) unfinishedMessage(o object) error {
+	if err := p.message(o); err != nil {
+		return err
+	}
+	if holdsNothing(string(o["content"])) {
+		p.cause = cmp.Or(p.cause, "it has no content and no stop_reason")
+	}
+	last := len(p.calls) - 1
+	if last >= 0 && holdsNothing(p.calls[last].Arguments) {
+		p.bare = append(p.bare, last)
+	}
+	return nil
+}
+
+// holdsNothing reports whether a JSON value is missing, null, or an empty array or object.
+func holdsNothing(value string) bool {
+	return value == "null" || strings.Trim(value, "[]{} \t\r\n") == ""
+}
+
 // end applies the reason for which the response has ended.
 func (p *parser) end(reason string) error {
+	if reason == "" {
+		for _, i := range p.bare {
+			p.calls[i].CutOff = true
+		}
+	}
 	if p.cause == "" && (reason == "" || slices.Contains(complete, reason)) {
 		return nil
 	}
@@ -265,7 +300,14 @@ func (p *parser) function(o object) error {
 	if err != nil {
 		return err
 	}
-	return p.add(o["id"], f["name"], f["arguments"], false)
+	if err := p.add(o["id"], f["name"], f["arguments"], false); err != nil {
+		return err
+	}
+	last := len(p.calls) - 1
+	if strings.TrimSpace(p.calls[last].Arguments) == "" {
+		p.bare = append(p.bare, last)
+	}
+	return nil
 }
 
 var errNotFunction = errors.New("only functions can be called: the input of other tools is not JSON")

@@ -115,6 +115,36 @@ func TestParseCallsCutOff(t *testing.T) {
 	}
 }
 
+// A purge with an optional filter must not run unfiltered.
+func TestAStreamThatEndedBeforeTheArgumentsRunsNothing(t *testing.T) {
+	const (
+		chat      = `{"choices":[{"finish_reason":%s,"message":{"tool_calls":[{"function":{"name":"purge"%s}}]}}]}`
+		anthropic = `{"type":"message","role":"assistant","stop_reason":%s,"content":[{"type":"tool_use","name":"purge","input":%s}]}`
+	)
+	for _, c := range []struct {
+		response string
+		cutOff   bool
+	}{
+		{fmt.Sprintf(chat, `""`, `,"arguments":""`), true},
+		{fmt.Sprintf(chat, `null`, `,"arguments":" "`), true},
+		{fmt.Sprintf(chat, `null`, ``), true},
+		{fmt.Sprintf(chat, `null`, `,"arguments":"{}"`), false},
+		{fmt.Sprintf(chat, `"tool_calls"`, `,"arguments":""`), false},
+		{fmt.Sprintf(anthropic, `null`, `{}`), true},
+		{fmt.Sprintf(anthropic, `""`, `{}`), true},
+		{fmt.Sprintf(anthropic, `null`, `{"days":7}`), false},
+		{fmt.Sprintf(anthropic, `"tool_use"`, `{}`), false},
+		{`{"tool_calls":[{"function":{"name":"purge","arguments":""}}]}`, true},
+		{`{"candidates":[{"content":{"parts":[{"functionCall":{"name":"purge"}}]}}]}`, false},
+	} {
+		got, err := tool.ParseCalls([]byte(c.response))
+		require.NoError(t, err, c.response)
+		assert.Equal(t, c.cutOff, got[0].CutOff, c.response)
+	}
+	_, err := tool.ParseCalls([]byte(`{"type":"message","role":"assistant","content":[],"stop_reason":null}`))
+	assert.ErrorContains(t, err, "has not completed the response")
+}
+
 // What is wrong with the arguments of a call must not cost the other calls their results.
 func TestParseCallsKeepsArguments(t *testing.T) {
 	for given, want := range map[string]string{
