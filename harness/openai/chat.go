@@ -10,6 +10,7 @@ import (
 
 // A choice is the part of an event that belongs to a chat completion.
 type choice struct {
+	Index        int
 	Delta        *delta
 	Message      *delta // the whole answer, or all of it so far
 	FinishReason string `json:"finish_reason"`
@@ -19,7 +20,8 @@ type choice struct {
 type delta struct {
 	Content   content
 	Refusal   text
-	ToolCalls []piece `json:"tool_calls"`
+	ToolCalls []piece               `json:"tool_calls"`
+	Legacy    struct{ Name string } `json:"function_call"`
 
 	Reasoning        text
 	ReasoningContent *string         `json:"reasoning_content"`
@@ -29,17 +31,6 @@ type delta struct {
 }
 
 func (d delta) said() string { return string(d.Content.Text + d.Content.Refusal + d.Refusal) }
-
-// A piece is a part of a call, or a whole one.
-type piece struct {
-	Index    *int
-	ID       string
-	Function struct {
-		Name      string
-		Arguments text
-	}
-	Extra json.RawMessage `json:"extra_content"`
-}
 
 // A text is a string. Some servers send an array of parts instead, or an object, which is kept as JSON.
 type text string
@@ -66,22 +57,52 @@ func (t *text) UnmarshalJSON(data []byte) error {
 type content struct {
 	Text, Refusal, Thinking text
 	Signature               string
+
+	others []json.RawMessage // parts of other types, which can be calls
 }
 
 func (c *content) UnmarshalJSON(data []byte) error {
 	if data[0] != '[' {
 		return c.Text.UnmarshalJSON(data)
 	}
-	type part content
-	var parts []part
-	err := json.Unmarshal(data, &parts)
-	for _, p := range parts {
-		*c = content{c.Text + p.Text, c.Refusal + p.Refusal, c.Thinking + p.Thinking, cmp.Or(p.Signature, c.Signature)}
+	var parts []json.RawMessage
+	if err := json.Unmarshal(data, &parts); err != nil {
+		return err
 	}
-	return err
+	for _, raw := range parts {
+		var part struct {
+			Text, Refusal, Thinking text
+			Type, Signature         string
+		}
+		if err := json.Unmarshal(raw, &part); err != nil {
+			return err
+		}
+		c.Text += part.Text
+		c.Refusal += part.Refusal
+		c.Thinking += part.Thinking
+		c.Signature = cmp.Or(part.Signature, c.Signature)
+		if part.Type != "" && part.Text+part.Refusal+part.Thinking == "" {
+			c.others = append(c.others, raw)
+		}
+	}
+	return nil
+}
+
+// addOtherCalls keeps what can be a call outside of tool_calls, so that it is judged and not lost.
+func (a *answer) addOtherCalls(d delta) {
+	a.legacyName = cmp.Or(a.legacyName, d.Legacy.Name)
+	for _, part := range d.Content.others {
+		a.otherParts = append(a.otherParts, part)
+		a.size += callSize + len(part)
+	}
 }
 
 func (a *answer) addChoice(c choice) {
+	a.firstChoice = cmp.Or(a.firstChoice, &c.Index)
+	if c.Index != *a.firstChoice {
+		a.severalChoices = true
+		return
+	}
 	said := ""
 	if c.Delta != nil {
 		said, a.deltas = c.Delta.said(), true
@@ -89,6 +110,7 @@ func (a *answer) addChoice(c choice) {
 			a.addPiece(a.call(p), p)
 		}
 		a.addThoughts(*c.Delta)
+		a.addOtherCalls(*c.Delta)
 	}
 	if c.Message != nil {
 		all := c.Message.said()
@@ -115,6 +137,9 @@ func (a *answer) keepWhole(d delta) {
 
 // addWhole takes from the whole message what has not come in deltas.
 func (a *answer) addWhole() {
+	if len(a.calls)+len(a.otherParts) == 0 {
+		a.addOtherCalls(a.whole)
+	}
 	if len(a.calls) == 0 {
 		for _, p := range a.whole.ToolCalls {
 			a.addPiece(a.newCall(), p)
@@ -124,45 +149,6 @@ func (a *answer) addWhole() {
 		a.addThoughts(a.whole)
 	}
 	a.whole = delta{}
-}
-
-func (p piece) size() int {
-	return len(p.ID) + len(p.Function.Name) + len(p.Function.Arguments) + len(p.Extra)
-}
-
-func (a *answer) addPiece(c *call, p piece) {
-	c.id, c.name = cmp.Or(c.id, p.ID), cmp.Or(c.name, p.Function.Name)
-	c.arguments.WriteString(string(p.Function.Arguments))
-	if present(p.Extra) {
-		c.extra = p.Extra
-	}
-	a.size += p.size()
-}
-
-// call returns the call that a piece belongs to. Servers number the calls, give them ids, or both. Some give every call the index
-// 0, others repeat the id or the name in each piece.
-func (a *answer) call(p piece) *call {
-	var c *call
-	if p.Index != nil {
-		c = a.latest[*p.Index]
-	} else if n := len(a.calls); n > 0 {
-		c = a.calls[n-1]
-	}
-	if c != nil && (p.ID == "" || c.id == "" || p.ID == c.id) {
-		name, arguments := p.Function.Name, string(p.Function.Arguments)
-		whole := strings.HasSuffix(c.arguments.String(), "}") && strings.HasPrefix(arguments, "{")
-		if name == "" || c.name == "" || name == c.name && !whole {
-			return c
-		}
-	}
-	c = a.newCall()
-	if p.Index != nil {
-		if a.latest == nil {
-			a.latest = map[int]*call{}
-		}
-		a.latest[*p.Index] = c
-	}
-	return c
 }
 
 var calledName = regexp.MustCompile(`(?:<function=|"name"\s*:\s*")([\w.-]+)`)

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"regexp"
@@ -30,12 +31,26 @@ var (
 
 // A failure has the text of an error and its kind. The error itself can contain the key.
 type failure struct {
-	text string
-	kind error
+	text        string
+	kind        error
+	unexplained bool // see toolong.ErrUnexplained
 }
 
 func (f *failure) Error() string { return f.text }
 func (f *failure) Unwrap() error { return f.kind }
+
+func (f *failure) Is(target error) bool { return f.unexplained && target == toolong.ErrUnexplained }
+
+// isUnexplained reports whether the server has refused a request for a cause that is not known
+// here. Such a cause can be in the conversation, so it would meet every later request too.
+func isUnexplained(err error) bool {
+	s, ok := errors.AsType[*serverError](err)
+	if !ok || s.final || s.status == http.StatusNotFound {
+		return false
+	}
+	meaning, _ := s.explain()
+	return meaning == plainRefusal
+}
 
 // kindOf returns the exported error that applies, or nil.
 func kindOf(err error) error {
@@ -56,19 +71,33 @@ const (
 	maxPause     = 2 * time.Minute // if the server asks for a longer one, the request fails
 )
 
+// errRefusedOnWindows is WSAECONNREFUSED, which does not match [syscall.ECONNREFUSED].
+const errRefusedOnWindows = syscall.Errno(10061)
+
+// isWrongAddress reports whether the host does not exist, or no server runs there.
+func isWrongAddress(err error) bool {
+	if dns, ok := errors.AsType[*net.DNSError](err); ok && dns.IsNotFound {
+		return true
+	}
+	return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, errRefusedOnWindows)
+}
+
 // pauseAfter returns how long to wait before a request is sent again, or false if it is given up.
 func pauseAfter(err error, attempt int) (pause time.Duration, again bool) {
-	if dns, ok := errors.AsType[*net.DNSError](err); ok && dns.IsNotFound || errors.Is(err, syscall.ECONNREFUSED) {
-		return 0, false // the address is wrong, or no server runs there
+	if isWrongAddress(err) {
+		return 0, false
 	}
-	pause, most := min(time.Second<<(attempt-1), time.Minute), attempts
+	backoff := min(time.Second<<(attempt-1), time.Minute)
+	pause, most := backoff, attempts
 	if s, ok := errors.AsType[*serverError](err); ok {
 		pause = max(pause, s.pause())
 		if s.status == http.StatusTooManyRequests {
 			most = busyAttempts
 		}
 	}
-	return pause, kindOf(err) == ErrUnavailable && attempt < most && pause <= maxPause
+	again = kindOf(err) == ErrUnavailable && attempt < most && pause <= maxPause
+	jitter := rand.N(backoff / 2) // or agents that were refused together would come back together
+	return pause + jitter, again
 }
 
 // A serverError is an error that the server has sent.
@@ -76,6 +105,7 @@ type serverError struct {
 	status     int
 	body       []byte
 	retryAfter string // the header
+	final      bool   // a code of the Responses API names the cause
 }
 
 var (
@@ -95,7 +125,7 @@ var (
 )
 
 // errorInAnswer returns an error that came after the status 200, with the status that it stands for.
-func errorInAnswer(body []byte) error {
+func errorInAnswer(body []byte) *serverError {
 	s := &serverError{status: http.StatusInternalServerError, body: body}
 	switch found := statusMember.FindSubmatch(body); {
 	case found != nil:
@@ -108,6 +138,22 @@ func errorInAnswer(body []byte) error {
 	return s
 }
 
+// serverTrouble matches the codes of the Responses API that do not blame the request.
+var serverTrouble = regexp.MustCompile(`(?i)server|internal|upstream|overload|unavailable|timeout|slow|^\d*$`)
+
+// streamError returns an error that came within the answer. Responses keeps adding codes for
+// refusals, so there an unknown code is taken for one. Servers for chats share no codes.
+func (a *answer) streamError(body []byte) error {
+	s := errorInAnswer(body)
+	temporary := s.status == http.StatusTooManyRequests || serverTrouble.MatchString(s.member("code")) ||
+		s.member("type") == "server_error"
+	if a.responds && !temporary && !statusMember.Match(body) {
+		s.status = http.StatusBadRequest
+		s.final = true
+	}
+	return s
+}
+
 func (s *serverError) Error() string {
 	text, _ := s.explain()
 	if s.status == http.StatusOK {
@@ -115,6 +161,9 @@ func (s *serverError) Error() string {
 	}
 	return fmt.Sprintf("%s (%d): %s", text, s.status, s.cause())
 }
+
+// plainRefusal is the meaning of an error about which nothing more is known.
+const plainRefusal = "the server has refused the request"
 
 // explain says what the error means, and returns its kind.
 func (s *serverError) explain() (text string, kind error) {
@@ -146,7 +195,7 @@ func (s *serverError) explain() (text string, kind error) {
 	case s.status == http.StatusRequestTimeout, s.status >= 500:
 		return "the server has failed", ErrUnavailable
 	}
-	return "the server has refused the request", nil
+	return plainRefusal, nil
 }
 
 // member returns the first text with a name, at any depth. Servers nest their errors in many ways.

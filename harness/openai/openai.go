@@ -16,6 +16,10 @@
 // times. At a rate limit it is sent up to eight times, over two minutes or more. If text of the
 // answer has arrived, the message ends there instead, and is marked as cut off. An answer can have
 // 4 MB. Errors wrap [ErrUnavailable], [ErrTooManyTools] or [harness.ErrTooLong] where these apply.
+// Each pause is lengthened at random by up to a half, so that agents do not retry in step.
+//
+// An answer is judged by [github.com/keywave-go/keywave/tool.ParseCalls]. So one with several
+// choices, or with the legacy function_call, is an error.
 //
 // Some refusals would meet every later request too, so the request is changed and sent again:
 //
@@ -23,6 +27,8 @@
 //   - A short message of the assistant is put between results and a message of the user.
 //   - Reasoning that the server does not take back is left out.
 //   - Alternatives at the top of a schema move to its description.
+//   - As a last try, the ids of calls are sent as nine letters or digits, as Mistral's models
+//     demand. The log keeps the original ids.
 //
 // Schemas always get the properties and items that servers insist on. Arguments are still checked
 // against the schema of the tool.
@@ -140,20 +146,25 @@ func (m *model) generate(ctx context.Context, r harness.Request) (session.Messag
 			return session.Message{}, context.Cause(ctx)
 		}
 		if err == nil || a.addRefusedCall(err) {
-			return a.message(m.url.Host), nil
+			m.learned.Or(uint32(w & simpleIDs)) // only now it is known that they help
+			return m.message(&a)
 		}
 		pause, again := pauseAfter(err, attempt)
 		if a.text.Len() > 0 || !again && len(a.calls) > 0 {
 			a.reason = m.describe(err)
-			return a.message(m.url.Host), nil // it counts as cut off
+			return m.message(&a) // it counts as cut off
 		}
 		if next := m.workAround(err, r, w, body); next != w {
 			w = next
 			continue
 		}
+		if !again && m.simpleIDsMayHelp(err, r, w, body) {
+			m.notify(err, "with simpler ids of calls")
+			w |= simpleIDs
+			continue
+		}
 		if !again {
-			text := fmt.Sprintf("openai: %s at %s: %s", m.Model, m.url.Host, m.describe(err))
-			return session.Message{}, &failure{text, kindOf(err)}
+			return session.Message{}, m.fail(err, kindOf(err))
 		}
 		m.notify(err, fmt.Sprint("in ", pause.Round(time.Second)))
 		select {
@@ -162,6 +173,24 @@ func (m *model) generate(ctx context.Context, r harness.Request) (session.Messag
 		case <-ctx.Done():
 			return session.Message{}, context.Cause(ctx)
 		}
+	}
+}
+
+// message returns the message of an answer, or why the answer cannot be used.
+func (m *model) message(a *answer) (session.Message, error) {
+	message, err := a.message(m.url.Host)
+	if err != nil {
+		return message, m.fail(fmt.Errorf("the answer cannot be used: %w", err), nil)
+	}
+	return message, nil
+}
+
+// fail returns the error with which a request is given up.
+func (m *model) fail(cause, kind error) error {
+	return &failure{
+		text:        fmt.Sprintf("openai: %s at %s: %s", m.Model, m.url.Host, m.describe(cause)),
+		kind:        kind,
+		unexplained: isUnexplained(cause),
 	}
 }
 

@@ -192,7 +192,9 @@ func TestCallsInPieces(t *testing.T) {
 			}
 		}
 		require.NoError(t, a.add([]byte(`{"choices": [{"delta": {}, "finish_reason": "tool_calls"}]}`)))
-		assert.Equal(t, want, a.message("").Calls)
+		m, err := a.message("")
+		require.NoError(t, err)
+		assert.Equal(t, want, m.Calls)
 	})
 }
 
@@ -284,7 +286,7 @@ func TestARequestIsRepeatedIfThatCanHelp(t *testing.T) {
 				})}})
 				require.NoError(t, err)
 				m, err := model(t.Context(), harness.Request{Messages: hello, Stream: func(string) {}})
-				assert.Equal(t, test.takes, time.Since(began))
+				assert.WithinRange(t, time.Now(), began.Add(test.takes), began.Add(test.takes*3/2))
 				assert.Len(t, test.answers, requests)
 				if test.fails == "" {
 					require.NoError(t, err)

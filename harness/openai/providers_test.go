@@ -230,7 +230,8 @@ func TestErrorsHaveTheirCauseAndKind(t *testing.T) {
 			_, err := s.model(t.Context(), s.Request)
 			assert.ErrorContains(t, err, c.says)
 			assert.Equal(t, c.kind, errors.Unwrap(err), err)
-			assert.Equal(t, c.seconds, time.Since(start).Seconds(), err)
+			pauses := time.Duration(c.seconds) * time.Second
+			assert.WithinRange(t, time.Now(), start.Add(pauses), start.Add(pauses*3/2), err)
 			assert.Equal(t, len(s.sent)-1, strings.Count(notices.String(), "; trying again in "))
 		})
 	}
@@ -263,7 +264,8 @@ func TestSilenceHasALimit(t *testing.T) {
 			require.NoError(t, err)
 			start := time.Now()
 			m, err := model(t.Context(), harness.Request{Messages: hello, Stream: func(string) {}})
-			assert.Equal(t, takes, time.Since(start))
+			const jitter = 3500 * time.Millisecond
+			assert.WithinRange(t, time.Now(), start.Add(takes), start.Add(takes+jitter))
 			assert.Equal(t, strings.Repeat("Hi", int(server)), m.Text())
 			assert.ErrorContains(t, cmp.Or(err, errors.New(m.StopReason)), "has sent nothing for 5m0s")
 		})

@@ -103,6 +103,9 @@ func (m *model) messages(r harness.Request, w workarounds) []object {
 			continue
 		}
 		flush()
+		if w.has(simpleIDs) {
+			message = withSimpleIDs(message)
+		}
 		if message.Role == session.RoleAssistant {
 			messages = append(messages, m.assistant(message, w)...)
 		}

@@ -12,6 +12,9 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
+// betweenMessages separates the texts of the messages of one response.
+const betweenMessages = "\n\n"
+
 // addEvent adds an event of the Responses API. Only text is taken in pieces: all else comes again
 // in whole items.
 func (a *answer) addEvent(kind text, data []byte) error {
@@ -25,9 +28,16 @@ func (a *answer) addEvent(kind text, data []byte) error {
 	a.responds = true
 	switch kind {
 	case "response.output_text.delta", "response.refusal.delta":
+		if a.paragraph && e.Delta != "" {
+			a.say(betweenMessages)
+			a.paragraph = false
+		}
 		a.say(string(e.Delta))
 	case "response.output_item.done":
 		a.items, a.size = append(a.items, e.Item), a.size+callSize+len(e.Item)
+		if a.text.Len() > 0 && messageText(e.Item) != "" {
+			a.paragraph = true
+		}
 	case "response.completed", "response.incomplete", "response.failed":
 		return a.addResponse(e.Response)
 	}
@@ -50,7 +60,7 @@ func (a *answer) addResponse(data []byte) error {
 	case err != nil:
 		return fmt.Errorf("the server has sent a response that is not valid: %w", err)
 	case present(r.Error):
-		return errorInAnswer(r.Error)
+		return a.streamError(r.Error)
 	case r.Status == "failed":
 		return errorInAnswer([]byte("it gives no cause"))
 	case len(r.Output) > 0: // some servers do not repeat the items of their stream
@@ -76,20 +86,28 @@ func (a *answer) addItems() error {
 		c.id, c.name, c.cutOff = parsed.ID, parsed.Name, parsed.CutOff
 		c.arguments.WriteString(parsed.Arguments)
 	}
-	var said strings.Builder
-	for _, raw := range a.items {
-		var item struct {
-			Type    string
-			Content content
-		}
-		if json.Unmarshal(raw, &item) == nil && item.Type == "message" {
-			said.WriteString(delta{Content: item.Content}.said())
+	var texts []string
+	for _, item := range a.items {
+		if said := messageText(item); said != "" {
+			texts = append(texts, said)
 		}
 	}
-	if rest, continues := strings.CutPrefix(said.String(), a.text.String()); continues {
+	if rest, continues := strings.CutPrefix(strings.Join(texts, betweenMessages), a.text.String()); continues {
 		a.say(rest)
 	}
 	return nil
+}
+
+// messageText returns the text of an item, or "" if it is no message.
+func messageText(raw json.RawMessage) string {
+	var item struct {
+		Type    string
+		Content content
+	}
+	if json.Unmarshal(raw, &item) != nil || item.Type != "message" {
+		return ""
+	}
+	return delta{Content: item.Content}.said()
 }
 
 // keptItems returns the items in the form in which the server takes them back.

@@ -1,21 +1,17 @@
 package openai
 
 import (
-	"bufio"
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/keywave-go/keywave/harness/internal/toolong"
 	"github.com/keywave-go/keywave/harness/session"
-	"github.com/keywave-go/keywave/tool"
 )
 
 // maxAnswer bounds the bytes of an answer, and of a line in it.
@@ -32,32 +28,23 @@ type answer struct {
 	size   int    // in bytes
 	reason string // why the message has ended
 	text   strings.Builder
-	calls  []*call       // in the order in which they began
-	latest map[int]*call // by the index that the server gives them
+	calls  []*call // in the order in which they began
+	latest map[label]*call
 	usage  session.Usage
 
 	thoughts
-	deltas   bool              // the server has sent one
-	whole    delta             // see keepWhole
-	responds bool              // the events are those of Responses
-	ended    bool              // the last event of a response has come
-	items    []json.RawMessage // of a response
-}
+	deltas    bool              // the server has sent one
+	whole     delta             // see keepWhole
+	responds  bool              // the events are those of Responses
+	ended     bool              // the last event of a response has come
+	items     []json.RawMessage // of a response
+	paragraph bool              // a message of the response has ended, so further text begins a paragraph
 
-type call struct {
-	id, name  string
-	arguments strings.Builder
-	extra     json.RawMessage
-	cutOff    bool
-}
-
-// callSize is what a call without text counts for, because it needs memory too.
-const callSize = 100
-
-func (a *answer) newCall() *call {
-	c := new(call)
-	a.calls, a.size = append(a.calls, c), a.size+callSize
-	return c
+	// What else a chat completion can have. See judgeCalls.
+	firstChoice    *int // its index
+	severalChoices bool
+	legacyName     string            // in a function_call
+	otherParts     []json.RawMessage // of the content
 }
 
 func (a *answer) say(text string) {
@@ -83,57 +70,41 @@ type chunk struct {
 // present reports whether a member exists and is not null.
 func present(v json.RawMessage) bool { return len(v) > 0 && v[0] != 'n' }
 
-// withoutData matches the lines of a stream that can be ignored. Servers send comments to keep the connection alive.
-var withoutData = regexp.MustCompile(`^(:|id:|retry:|$)`)
-
 // read reads the body of a response.
 func (a *answer) read(body io.Reader) error {
-	lines := bufio.NewScanner(body)
-	lines.Buffer(nil, maxAnswer)
-	var other []byte // lines that are no events: a whole answer, an error, or a web page
-	failed := false  // the event is named error
-	for lines.Scan() {
-		data, event := bytes.CutPrefix(lines.Bytes(), []byte("data:"))
-		data = bytes.TrimSpace(data)
+	events := newEventReader(body)
+	for !a.ended {
+		e, err := events.next()
 		switch {
-		case event && string(data) == "[DONE]":
+		case err == io.EOF && len(events.other) > 0 && a.size == 0:
+			return a.readWhole(events.other)
+		case err == io.EOF:
+			return a.finish(nil)
+		case err != nil:
+			return a.finish(err)
+		case string(e.data) == endOfStream:
 			return a.done()
-		case !event && bytes.HasPrefix(data, []byte("event:")):
-			failed = bytes.HasSuffix(data, []byte("error"))
-		case event && failed:
-			return a.finish(errorInAnswer(data))
-		case event && len(data) > 0:
-			if err := a.add(data); err != nil || a.ended {
-				return a.finish(err)
-			}
-		case !event && !withoutData.Match(data):
-			if other = append(append(other, data...), '\n'); len(other) > maxAnswer {
-				return errTooLong
-			}
+		case e.isError:
+			return a.finish(a.streamError(e.data))
+		}
+		if err := a.add(e.data); err != nil {
+			return a.finish(err)
 		}
 	}
-	switch err := lines.Err(); {
-	case errors.Is(err, bufio.ErrTooLong):
-		return errTooLong
-	case err != nil:
-		return a.finish(fmt.Errorf("the connection is broken: %w", err))
-	case len(other) == 0 || a.size > 0:
-		return a.finish(nil)
-	case !json.Valid(other):
-		return &serverError{status: http.StatusOK, body: other}
-	}
-	return a.readWhole(other)
+	return a.finish(nil)
 }
 
 // readWhole reads an answer that is no stream. It is complete also without a finish reason.
 func (a *answer) readWhole(body []byte) error {
+	if !json.Valid(body) {
+		return &serverError{status: http.StatusOK, body: body}
+	}
 	if err := a.add(body); err != nil {
 		return err
 	}
 	if a.addWhole(); a.reason == "" && a.size == 0 {
 		return &serverError{status: http.StatusOK, body: body}
 	}
-	a.reason = cmp.Or(a.reason, "stop")
 	return nil
 }
 
@@ -141,9 +112,10 @@ func (a *answer) readWhole(body []byte) error {
 // a broken stream in this way. So it must have whole calls, or the final count of tokens.
 func (a *answer) done() error {
 	a.addWhole()
+	a.assembleCalls()
 	broken := func(c *call) bool { return !json.Valid([]byte(c.arguments.String())) }
 	if a.text.Len()+len(a.calls) > 0 && !a.responds && (a.usage.Output > 0 || !slices.ContainsFunc(a.calls, broken)) {
-		a.reason = cmp.Or(a.reason, "stop")
+		return nil
 	}
 	return a.finish(nil)
 }
@@ -163,18 +135,24 @@ func (a *answer) add(data []byte) error {
 	if err := json.Unmarshal(data, &c); err != nil {
 		return fmt.Errorf("the server has sent an event that is not valid: %w", err)
 	}
+	if c.Object == "response" {
+		a.responds = true
+	}
 	var err error
 	switch {
 	case present(c.Error):
-		return errorInAnswer(c.Error)
+		return a.streamError(c.Error)
 	case c.Type == "error", c.Object == "error":
-		return errorInAnswer(data)
+		return a.streamError(data)
 	case strings.HasPrefix(string(c.Type), "response."):
 		err = a.addEvent(c.Type, data)
 	case present(c.Output) && c.Choices == nil:
 		err = a.addResponse(data)
 	case c.Usage.Input+c.Usage.Output > 0:
 		a.usage = session.Usage{Input: c.Usage.Input, Output: c.Usage.Output}
+	}
+	if len(c.Choices) > 1 {
+		a.severalChoices = true
 	}
 	for _, choice := range c.Choices {
 		if present(choice.Error) {
@@ -190,34 +168,4 @@ func (a *answer) add(data []byte) error {
 		return errTooLong
 	}
 	return err
-}
-
-// completeReasons are the finish reasons of complete messages. After any other, the last call could be cut off.
-var completeReasons = []string{
-	"complete", "completed", "end_turn", "eos", "eos_token", "function_call", "STOP", "stop",
-	"stop_sequence", "tool_calls", "tool_use",
-}
-
-// message returns what the server has sent, in the form of the session.
-func (a *answer) message(server string) session.Message {
-	m := session.Message{Role: session.RoleAssistant, StopReason: a.reason, Usage: a.usage}
-	m.CutOff = !slices.Contains(completeReasons, a.reason)
-	if a.text.Len() > 0 {
-		m.Content = tool.Text(a.text.String()).Content
-	}
-	for i, c := range a.calls {
-		arguments := c.arguments.String()
-		cutOff := c.cutOff || m.CutOff && (i == len(a.calls)-1 || !json.Valid([]byte(arguments)))
-		if arguments == "null" { // Groq's form for no arguments
-			arguments = "{}"
-		}
-		m.Calls = append(m.Calls, tool.Call{ID: c.id, Name: c.name, Arguments: arguments, CutOff: cutOff})
-	}
-	if m.CutOff { // the items can lack some of the text
-		a.items = nil
-	}
-	if len(m.Content)+len(m.Calls) > 0 {
-		m.Native = a.native(server)
-	}
-	return m
 }

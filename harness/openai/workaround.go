@@ -2,11 +2,15 @@ package openai
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"encoding/base32"
 	"errors"
 	"net/http"
 	"regexp"
+	"slices"
 
 	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/session"
 )
 
 // workarounds is a set of changes to a request. Each costs the model something, so it is made only
@@ -19,6 +23,7 @@ const (
 	noEncryption
 	noReasoning
 	flatSchemas
+	simpleIDs
 )
 
 func (w workarounds) has(one workarounds) bool { return w&one != 0 }
@@ -59,4 +64,44 @@ func (m *model) workAround(err error, r harness.Request, w workarounds, sent []b
 		}
 	}
 	return w
+}
+
+// simpleIDsMayHelp reports whether a request that is about to be given up is worth a last try
+// with [simpleIDs]. Servers refuse ids in many words, and their chat templates do so with the
+// status 404 or 500.
+func (m *model) simpleIDsMayHelp(err error, r harness.Request, w workarounds, sent []byte) bool {
+	s, ok := errors.AsType[*serverError](err)
+	if !ok || kindOf(s) == harness.ErrTooLong {
+		return false
+	}
+	if !isUnexplained(s) && s.status != http.StatusNotFound && s.status != http.StatusInternalServerError {
+		return false
+	}
+	body, _ := m.request(r, w|simpleIDs)
+	return !bytes.Equal(body, sent)
+}
+
+// withSimpleIDs returns a copy of a message in which each id has the form of [simpleID].
+func withSimpleIDs(m session.Message) session.Message {
+	m.Calls = slices.Clone(m.Calls)
+	for i, c := range m.Calls {
+		m.Calls[i].ID = simpleID(c.ID)
+	}
+	m.Results = slices.Clone(m.Results)
+	for i, r := range m.Results {
+		m.Results[i].ID = simpleID(r.ID)
+	}
+	return m
+}
+
+var nineCharacters = regexp.MustCompile(`^[A-Za-z0-9]{9}$`)
+
+// simpleID returns an id of nine letters or digits. That is the strictest form that a server is
+// known to demand. A hash is the same in each request, which keeps the server's cache valid.
+func simpleID(id string) string {
+	if nineCharacters.MatchString(id) {
+		return id
+	}
+	sum := sha256.Sum256([]byte(id))
+	return base32.StdEncoding.EncodeToString(sum[:])[:9]
 }
