@@ -1,14 +1,20 @@
 package shell
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
 	"mvdan.cc/sh/v3/expand"
 	"mvdan.cc/sh/v3/syntax"
+
+	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/keys"
 )
 
 // Allow names commands that [Policy] allows without a question, such as "go test". A rule is a
@@ -20,6 +26,11 @@ import (
 //	cd sub && go test ./... 2>&1 | tail    allowed
 //	go test; rm x                          asked about
 //
+// A rule for a program that usually only reads, such as "git diff", "sort" or "find", does not
+// cover paths outside of the root, nor options that can write or run something, unless it names
+// them: "git diff" does not include "git diff --output=FILE", but "sort -o" includes "sort -o a a".
+// A rule for sed includes -i, which writes only the files that it reads.
+//
 // No rule applies to a command that sets or uses a variable other than $?, has a substitution,
 // or redirects to or from a file other than /dev/null. A rule whose program is a relative path,
 // such as ./check, applies only in the root. Other rules also apply in its subdirectories.
@@ -27,21 +38,25 @@ import (
 // An allowed command still runs alone, unless [Overlap] names it too. A rule that is not a list
 // of plain or quoted words allows nothing, and [New] returns an error for it.
 func Allow(commands ...string) Option {
-	var rules [][]string
-	var err error
-	for _, c := range commands {
-		if words := parseRule(c); len(words) > 0 {
-			rules = append(rules, words)
+	rules, err := parseRules("allow", commands)
+	return func(o *options) {
+		o.allowed = append(o.allowed, rules...)
+		o.err = cmp.Or(o.err, err)
+	}
+}
+
+// parseRules returns the valid rules of [Allow] or [Overlap], and an error if there are others.
+func parseRules(verb string, commands []string) (rules [][]string, err error) {
+	for _, command := range commands {
+		words := parseRule(command)
+		if len(words) == 0 {
+			err = fmt.Errorf("cannot %s %q: want a program and its first arguments, such as "+
+				`"go test", without patterns, variables or operators`, verb, command)
 			continue
 		}
-		err = fmt.Errorf("cannot allow %q: want a program and its first arguments, such as "+
-			`"go test", without patterns, variables or operators`, c)
+		rules = append(rules, words)
 	}
-	return func(o *options) {
-		if o.allowed = append(o.allowed, rules...); o.err == nil {
-			o.err = err
-		}
-	}
+	return rules, err
 }
 
 // parseRule returns the words of a rule, or nil if it is more than words.
@@ -86,12 +101,70 @@ func (a *analysis) isAllowed(name string, args []arg) bool {
 	return !a.assigned && allKnown(args) && matches(a.allowed, name, args)
 }
 
+// inPlace matches the option with which sed replaces its files, if the backups stay beside them.
+var inPlace = regexp.MustCompile(`^(-[nErsuz]*i|--in-place=?)[\w.~]*$`)
+
+// checkAllowed returns an error if a rule matches a reading program, but the arguments behind the
+// rule's words can make it do more. For that, it follows the program without the rule's options.
+func (a *analysis) checkAllowed(name string, args []arg) error {
+	named := len(longestRule(a.allowed, name, args)) - 1
+	p, start, found := lookUp(name, args)
+	if !found || p.marks["CHANGES"] || named == len(args) {
+		return nil
+	}
+	rest := withoutUnlocked(p, args, start, named)
+	reader := &analysis{root: a.root, scope: a.scope, call: plan.Free(), steps: a.steps, underRule: true}
+	err := reader.external(name, rest)
+	a.steps = reader.steps
+	canWrite := !slices.Equal(rest, args)
+	switch {
+	case err != nil:
+		return fmt.Errorf("the rule does not cover these arguments: %w", err)
+	case reader.ask != "":
+		return errors.New(reader.ask)
+	case canWrite && reader.usesGitData:
+		return errors.New("it can change a file in .git")
+	}
+	return reader.alone
+}
+
+// withoutUnlocked returns the arguments of a program without the options that a rule unlocks. Its
+// options begin at start, and the rule has the arguments before named.
+func withoutUnlocked(p program, args []arg, start, named int) []arg {
+	rest := slices.Clone(args[:start])
+	for i := start; i < len(args); i++ {
+		x := args[i]
+		switch {
+		case p.name == "sed" && inPlace.MatchString(x.text):
+			x.text = "-n" // it keeps its place, because it can also be a value or an operand
+			rest = append(rest, x)
+		case p.name == "sed" && x.text == "" && i > 0 && args[i-1].text == "-i": // BSD's "no backup"
+		case i >= named || !p.lacks(x.text):
+			rest = append(rest, x)
+		}
+	}
+	return rest
+}
+
+func isGitData(c plan.Claim) bool {
+	isGit := func(name string) bool { return keys.Fold(name) == ".git" }
+	return slices.ContainsFunc(strings.Split(c.Key, "/"), isGit)
+}
+
 // matches reports whether a program and its arguments begin with the words of one of the rules.
 func matches(rules [][]string, name string, args []arg) bool {
+	return longestRule(rules, name, args) != nil
+}
+
+// longestRule returns the longest of the rules that match, or nil.
+func longestRule(rules [][]string, name string, args []arg) (longest []string) {
 	same := func(word string, x arg) bool { return x.known && !x.pattern && x.text == word }
-	return slices.ContainsFunc(rules, func(words []string) bool {
+	for _, words := range rules {
 		n := len(words) - 1
-		return programName(words[0]) == name && n <= len(args) &&
-			slices.EqualFunc(words[1:], args[:n], same)
-	})
+		fits := programName(words[0]) == name && n <= len(args) && slices.EqualFunc(words[1:], args[:n], same)
+		if fits && len(words) > len(longest) {
+			longest = words
+		}
+	}
+	return longest
 }

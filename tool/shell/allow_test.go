@@ -5,12 +5,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/keys"
 )
 
-func asks(t *testing.T, root *keys.Root, command string, opts ...Option) bool {
+func asks(t require.TestingT, root *keys.Root, command string, opts ...Option) bool {
 	c := call(t, arguments{Command: command})
 	in := &tool.Invocation{Call: c, Arguments: json.RawMessage(c.Arguments)}
 	return Policy(root, in, opts...).Action != tool.Allow
@@ -72,4 +73,39 @@ func TestRulesThatAreMoreThanWordsAreRefused(t *testing.T) {
 		assert.ErrorContains(t, err, "want a program and its first arguments", rule)
 		assert.True(t, asks(t, root, "go test", Allow(rule)), rule)
 	}
+}
+
+func TestARuleForAReadingProgramUnlocksOnlyTheOptionsThatItNames(t *testing.T) {
+	root := newRoot(t)
+	for _, tt := range []struct {
+		rule           string
+		allowed, asked []string // what follows the rule
+	}{
+		{"git diff", []string{"--stat"}, []string{"--output=../x", "--output .git/config", "--no-index a ../x"}},
+		{"git diff --ext-diff", []string{"", "HEAD"}, []string{"--output=x"}},
+		{"git", []string{"commit -m x", "tag v1"}, []string{"-C src log --output=x", "config --global a.b c"}},
+		{"git branch", []string{"-d x"}, nil},
+		{"sort", []string{"a"}, []string{"-o ../x a", "--compress-program=x a"}},
+		{"sort -uo", []string{"a a"}, []string{"../x a", "out a", "a -o../x a", ".git/config ."}},
+		{"find", []string{"src"}, []string{". -fprint ../x", ". -exec rm {} +", ".. -delete"}},
+		{"sed", []string{"-i s/1/2/ a", "-i.bak -e 1d src/*.go"}, []string{"'w ../x' a", "-i 1d ../x", "-i 1d . .git/config", "'-i../*' 1d a"}},
+		{"sed -i", []string{"s/1/2/ a", "-e 1d a", "'' 1d a"}, []string{"'' 'w x' a", "'1e rm a' a"}},
+		{"cat ../x", []string{""}, []string{"../y"}},
+		{"ps", []string{"aux"}, nil},
+	} {
+		for _, rest := range tt.allowed {
+			assert.False(t, asks(t, root, tt.rule+" "+rest, Allow(tt.rule)), "%s %s", tt.rule, rest)
+		}
+		for _, rest := range tt.asked {
+			assert.True(t, asks(t, root, tt.rule+" "+rest, Allow(tt.rule)), "%s %s", tt.rule, rest)
+		}
+	}
+}
+
+func TestOverlapParsesItsRulesAsAllowDoes(t *testing.T) {
+	root := newRoot(t)
+	_, err := Classify(root, "pytest -m 'not slow' -q", Overlap(`pytest -m "not slow"`))
+	assert.NoError(t, err)
+	_, err = New(root, Overlap("go vet; ls"))
+	assert.ErrorContains(t, err, `cannot overlap "go vet; ls"`)
 }

@@ -42,6 +42,9 @@ type analysis struct {
 
 	assigned bool // the command has set a variable
 	writes   bool // it has a program that only a rule allows
+
+	usesGitData bool // one of its paths is in a .git
+	underRule   bool // a rule names the program, and so allows what that shows without being given a path
 }
 
 // A scope is what the commands before have set.
@@ -71,6 +74,9 @@ func analyze(root *keys.Root, command string, opts []Option) (*analysis, error) 
 }
 
 func (a *analysis) parse() error {
+	if err := mustBeWhole(a.root); err != nil {
+		return err
+	}
 	if len(a.command) > maxLength {
 		return errors.New("it is too long")
 	}

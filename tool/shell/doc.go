@@ -18,6 +18,10 @@
 // its output so far. A command that takes more than half a second reports its last lines with
 // [tool.Report]. It has no input and no terminal, and git opens no editor in it.
 //
+// A command that was killed, or whose background jobs were, counts as failed for
+// [tool.Pipeline.SkipDependents]. Commands answer as in an ordinary bash, except that [Env] turns off
+// pagers, CDPATH, BASH_ENV, TAR_OPTIONS, ripgrep's configuration and git's log.showSignature.
+//
 // # What is proven to read
 //
 // A command is parsed, and its expansions, branches, loops and changes of directory are followed. It overlaps other calls if
@@ -33,6 +37,20 @@
 //	git ls-files | xargs wc -l    a name in the input can lead out of the root
 //	find . -exec wc -l {} +       so can a link; with -type f there is no question
 //	ps aux                        the arguments of other processes can contain keys
+//
+// # Git
+//
+// A reading git command claims the nearest repository. [Policy] asks about git config, which reads
+// the home directory, unless it has --local or gets a setting such as user.name. If the repository
+// begins above the root, Policy allows only commands that show no files from outside of the root:
+//
+//	git log --oneline, git branch, git grep x    allowed
+//	git status ., git diff HEAD -- src           allowed
+//	git status, git diff, git show HEAD:a        asked about, unless a rule of Allow names them
+//
+// Git still applies the user's settings, so git remote -v shows URLs as url.insteadOf rewrites them.
+// git diff counts as a read although it can refresh the file times that the index caches. That
+// changes nothing that is staged, but a listing of .git at the same moment can show index.lock.
 //
 // # When an earlier call changes the files
 //
@@ -67,11 +85,13 @@
 // sandbox, and trusts the machine:
 //
 //   - PATH leads to the usual programs, and not to files that the agent writes.
-//   - The settings of git name no program that writes. Git runs those for external diffs, text conversion and filters. In a
+//   - The settings of git name no program that writes. Git runs those for external diffs, text conversion, filters
+//     and the hook post-index-change. In a
 //     partial clone, git also fetches objects that it lacks.
 //   - A search through a directory can follow links that lead out of the root, if its options say so. [Policy] asks about it.
 //   - Other processes do not change links while a command runs.
 //
 // Claims cover names and contents. They do not cover times, the unsorted order of a directory, the
-// line for ".." in ls -la, or the list of processes.
+// line for ".." in ls -la, or the list of processes. Neither do they cover the other entries of a
+// directory above the root when ls lists it without -R, so that ls .. waits for no other project.
 package shell

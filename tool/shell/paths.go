@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/internal/git"
 	"github.com/keywave-go/keywave/tool/keys"
 )
 
@@ -125,6 +126,7 @@ func (a *analysis) claimRoot() { a.claim(a.wholeRoot()) }
 
 func (a *analysis) claim(claims ...plan.Claim) {
 	for _, c := range claims {
+		a.usesGitData = a.usesGitData || isGitData(c)
 		if !a.call.Covers(c) {
 			a.call.Claims = append(a.call.Claims, c)
 		}
@@ -152,6 +154,36 @@ func (a *analysis) read(path arg) error {
 	}
 	claims, err := a.follow(at)
 	a.claim(claims...)
+	return err
+}
+
+// readNames is read for a program that only lists a directory. Of one above the root it claims only
+// the directory itself and the root, so that other projects in it can go on. Elsewhere it claims the
+// tree, because an earlier call of the message can create a name by writing below it.
+func (a *analysis) readNames(path arg) error {
+	at, err := a.absolute(path.text)
+	if err != nil {
+		return a.read(path)
+	}
+	toRoot, err := filepath.Rel(at, a.root.Name())
+	if err != nil || toRoot == "." || !filepath.IsLocal(toRoot) {
+		return a.read(path)
+	}
+	claims, err := a.follow(at)
+	if err != nil {
+		return err
+	}
+	claims[0].Tree = false
+	a.claim(claims...)
+	return nil
+}
+
+// mustBeWhole refuses a view of a root, whose relative paths do not start where commands do.
+func mustBeWhole(root *keys.Root) error {
+	base, err := root.Follow(".")
+	if err == nil && base.Rel != "." {
+		return errors.New("the shell tool needs a root from keys.OpenRoot, not one from Root.At")
+	}
 	return err
 }
 
@@ -183,7 +215,8 @@ func (a *analysis) readParent(path arg) error {
 	return err
 }
 
-// readProject claims a path and the git repository that contains it: its settings and ignore files count for all of it.
+// readProject claims a path and the nearest git repository that contains it, whose
+// settings and ignore files count for all of it.
 func (a *analysis) readProject(path arg) error {
 	if err := a.read(path); err != nil || !path.known {
 		return err
@@ -192,12 +225,14 @@ func (a *analysis) readProject(path arg) error {
 	if err != nil {
 		return err
 	}
-	top, ask := at, a.ask
-	for dir := at; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-		if _, err := os.Lstat(dir + "/.git"); err == nil {
-			top = dir
-		}
+	if real, err := filepath.EvalSymlinks(at); err == nil {
+		at = real
 	}
+	top, found := git.Top(at)
+	if !found {
+		top = at
+	}
+	ask := a.ask // gitReach decides whether something of the repository is shown
 	claims, err := a.follow(top)
 	a.claim(claims...)
 	a.claimRoot() // an earlier call can put a repository or an ignore file above the path

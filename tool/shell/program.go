@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path"
@@ -42,7 +43,7 @@ func (a *analysis) external(name string, args []arg) error {
 	switch {
 	case a.isAllowed(name, args):
 		a.writes = true
-		return nil
+		return a.checkAllowed(name, args)
 	case matches(a.declared, name, args):
 		a.ask = name + " can run programs of the project"
 		return a.readProject(arg{text: a.dir, known: true})
@@ -75,47 +76,100 @@ func (a *analysis) git(args []arg) error {
 			return fmt.Errorf("git can write or run another program for %s", x.text)
 		}
 	}
-	all := args
-	for len(args) > 0 && (args[0].text == "--no-pager" || args[0].text == "-C") {
-		if args[0].text == "-C" {
-			if err := a.cd(args[1:min(2, len(args))]); err != nil {
-				return err
-			}
-			args = args[1:]
-		}
-		args = args[1:]
-	}
-	for n := min(2, len(args)); n > 0; n-- {
-		name := "git"
-		for _, x := range args[:n] {
-			name += " " + x.text
-		}
-		if p, ok := programs[name]; ok {
-			a.relyOn(all[:len(all)-len(args)+n]...)
-			return a.program(name, p, args[n:])
+	start, dirs := gitOptions(args)
+	for _, dir := range dirs {
+		if err := a.cd([]arg{dir}); err != nil {
+			return err
 		}
 	}
+	if p, end, found := lookUp("git", args); found {
+		a.relyOn(args[:end]...)
+		return a.program(p.name, p, args[end:])
+	}
+	args = args[start:]
 	if len(args) > 0 {
 		return fmt.Errorf("git %s is not known to only read", args[0].text)
 	}
 	return nil
 }
 
+// gitOptions returns how many arguments come before the command of git, and the values of -C.
+func gitOptions(args []arg) (n int, dirs []arg) {
+	for n < len(args) {
+		switch {
+		case args[n].text == "--no-pager":
+			n++
+		case args[n].text == "-C" && n+1 < len(args):
+			dirs = append(dirs, args[n+1])
+			n += 2
+		default:
+			return n, dirs
+		}
+	}
+	return n, dirs
+}
+
+// lookUp returns a program's line of the table, and where the arguments that it describes start.
+func lookUp(name string, args []arg) (p program, start int, found bool) {
+	if name != "git" {
+		p, found = programs[name]
+		return p, 0, found
+	}
+	first, _ := gitOptions(args)
+	for i := first; i < min(first+2, len(args)); i++ {
+		name += " " + args[i].text
+		if longer, ok := programs[name]; ok {
+			p, start, found = longer, i+1, true
+		}
+	}
+	return p, start, found
+}
+
+// lacks reports whether an argument is an option, or a group of them, that the table does not have.
+func (p program) lacks(text string) bool {
+	if !strings.HasPrefix(text, "-") || text == "--" {
+		return false
+	}
+	if p.marks["WORDS"] {
+		text = "-" + text
+	}
+	if strings.HasPrefix(text, "--") {
+		name, _, _ := strings.Cut(text, "=")
+		_, known := p.options[name]
+		return !known
+	}
+	for _, letter := range text[1:] {
+		kind, known := p.options["-"+string(letter)]
+		if !known || kind != "" { // the rest can be a value
+			return !known
+		}
+	}
+	return false
+}
+
 // An invocation is a program of the table with its arguments.
 type invocation struct {
 	program
-	name  string
 	all   []arg
 	args  []arg // that follow
 	plain []arg // that are no options
 	here  bool  // reads the working directory if no path is given
 	given bool  // an option has given what is otherwise the first argument
+
+	used      []string // the names of its options, except for numbers
+	separated int      // how many arguments follow "--"
+}
+
+// usesOnly reports whether all options of the invocation are in a list with spaces between them.
+func (v *invocation) usesOnly(options string) bool {
+	names := strings.Fields(options)
+	return !slices.ContainsFunc(v.used, func(name string) bool { return !slices.Contains(names, name) })
 }
 
 // program claims what a program of the table reads. An option behind an operand is an option to
 // GNU's programs, but an operand to those of BSD and with POSIXLY_CORRECT, so both count.
 func (a *analysis) program(name string, p program, args []arg) error {
-	if p.marks["PROCESSES"] {
+	if p.marks["PROCESSES"] && !a.underRule {
 		a.ask = "it shows other processes, whose arguments can contain keys"
 	}
 	if p.marks["ANY"] {
@@ -130,7 +184,7 @@ func (a *analysis) program(name string, p program, args []arg) error {
 
 // invoke follows the arguments of a program. With first, its options end at the first operand.
 func (a *analysis) invoke(name string, p program, args []arg, first bool) error {
-	v := &invocation{program: p, name: name, all: args, args: args, here: p.marks["."], given: p.text == ""}
+	v := &invocation{program: p, all: args, args: args, here: p.marks["."], given: p.text == ""}
 	for ended := false; len(v.args) > 0; ended = ended || first && len(v.plain) > 0 {
 		x := v.next()
 		if !x.quoted || x.option && !ended {
@@ -140,7 +194,7 @@ func (a *analysis) invoke(name string, p program, args []arg, first bool) error 
 		}
 		switch {
 		case !ended && x.text == "--" && !p.marks["WORDS"]: // find has options after it
-			ended = true
+			ended, v.separated = true, len(v.args)
 			continue
 		case !ended && len(x.text) > 1 && x.text[0] == '-':
 			if err := a.option(v, x.text); err != nil {
@@ -164,6 +218,9 @@ func (a *analysis) invoke(name string, p program, args []arg, first bool) error 
 	if n := len(v.plain); n > 0 && !p.marks["FILE..."] && (n > 1 || !p.marks["FILE"]) {
 		return fmt.Errorf("%s is not known to only read with the argument %q", name, v.plain[n-1].text)
 	}
+	if strings.HasPrefix(name, "git ") && !a.underRule {
+		a.ask = cmp.Or(a.gitReach(v), a.ask)
+	}
 	return a.readFiles(v)
 }
 
@@ -180,6 +237,8 @@ func (a *analysis) readFiles(v *invocation) error {
 		read = a.readEntries
 	case v.marks["PARENT"]:
 		read = a.readParent
+	case v.marks["NAMES"] && allKnown(v.all) && !v.isRecursive():
+		read = a.readNames
 	}
 	if v.here && (len(files) == 0 || v.marks["PROJECT"]) {
 		files = append(files, arg{text: a.dir, known: true})
@@ -206,6 +265,10 @@ func (a *analysis) open(v *invocation, x arg, ended bool) error {
 		return a.read(arg{})
 	}
 	return nil
+}
+
+func (v *invocation) isRecursive() bool {
+	return slices.Contains(v.used, "-R") || slices.Contains(v.used, "--recursive")
 }
 
 func (p program) reads() bool { return p.marks["FILE"] || p.marks["FILE..."] }
@@ -244,6 +307,7 @@ func (a *analysis) option(v *invocation, text string) error {
 	if !ok || letter && strings.HasPrefix(value, "-") || letter && attached && kind != "" && v.marks["APART"] {
 		return fmt.Errorf("%s %s is not known to only read", v.name, text)
 	}
+	v.used = append(v.used, name)
 	switch kind {
 	case "=", "==", "@", "%":
 		x, values := arg{text: value, known: true}, 1

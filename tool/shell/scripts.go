@@ -3,6 +3,7 @@ package shell
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -18,6 +19,9 @@ func (v *invocation) check(x arg) error {
 		ok = x.known && !jqCanImport.MatchString(x.text)
 	case "PRINTF":
 		ok = x.known && !printfCanSet.MatchString(x.text)
+	case "SETTING": // without a dot it can be a command, such as edit
+		isLast := slices.Index(v.all, x) == len(v.all)-1 // even an option behind it is a new value
+		ok = strings.Contains(x.text, ".") && isLast
 	case "FORMAT":
 		ok = strings.HasPrefix(x.text, "+")
 	}

@@ -26,11 +26,14 @@ import "strings"
 //	PRINTF        the first argument is a format, which must not set a variable
 //	APART         the value of a letter is never in the same argument
 //	FORMAT        the first argument is a text that begins with "+"
+//	SETTING       the first argument is the name of a setting of git
 //	ANY           all arguments are texts, also those that look like options
 //	TEXT...       other arguments are texts
 //	FILE FILE...  other arguments are paths; only one, or any number
 //	.             reads the working directory if no path is given
 //	ENTRIES       follows the links in a directory that is among the paths
+//	NAMES         reads nothing below the entries of a directory, except with -R
+//	CHANGES       is mostly used to change something, so a rule of Allow covers all of its forms
 //	PARENT        tells whether the directory above a path exists
 //	PROCESSES     shows other processes
 //	ROOT          reads anything in the root
@@ -42,9 +45,9 @@ nl        -* -p -b= -d= -f= -h= -i= -l= -n= -s= -v= -w= FILE...
 head      -* -qv -n= -c= --lines= --bytes= -# FILE...
 tail      -* -qv -n= -c= --lines= --bytes= -# FILE...
 wc        -* -clmLw --lines --words --bytes --chars FILE...
-ls        -* -1aAbBcCdfghHiklmnopqrRsStuUvxX -L* -F& -G& --all --almost-all --color& --full-time --group-directories-first& --human-readable --recursive --reverse --sort= --time-style= . FILE...
+ls        -* -1aAbBcCdfghHiklmnopqrRsStuUvxX -L* -F& -G& --all --almost-all --color& --full-time --group-directories-first& --human-readable --recursive --reverse --sort= --time-style= NAMES . FILE...
 du        -* -abchHkmsSx -L* -d= --max-depth= --apparent-size --summarize --human-readable . FILE...
-stat      -* -fLtx -c= --format= --printf= FILE...
+stat      -* -fLtx -c= --format= --printf= NAMES FILE...
 file      -bhikLN --brief --mime --mime-type --mime-encoding FILE...
 basename  -* -az -s= TEXT...
 dirname   -* -z TEXT...
@@ -76,8 +79,8 @@ cksum     -* FILE...
 md5sum    -* -bt FILE...
 sha1sum   -* -bt FILE...
 sha256sum -* -bt FILE...
-tar       -tvzjJ -f@ --list --verbose --gzip --file@
-unzip     -l@
+tar       CHANGES -tvzjJ -f@ --list --verbose --gzip --file@
+unzip     CHANGES -l@
 echo      ANY
 printf    FIRST PRINTF TEXT...
 command   -v= -V= ROOT
@@ -107,16 +110,16 @@ git log          PROJECT FILE... DIFF LOG
 git show         PROJECT FILE... DIFF LOG
 git status       PROJECT FILE... -bsvz -u+ --short --branch --porcelain --long --verbose --ignored --untracked-files --show-stash --no-renames --ahead-behind --no-ahead-behind
 git blame        PROJECT FILE... -bcefklnpstw -L= -M+ -C+ --date= --since= --porcelain --line-porcelain --show-email --root --abbrev
-git branch       PROJECT -avrvq --all --remotes --verbose --show-current --list? --contains? --no-contains? --merged? --no-merged? --points-at= --format= --sort= --color --no-color --column --no-column
-git tag          PROJECT -n+ -l? --list? --contains? --merged? --no-merged? --points-at= --format= --sort= --column --no-column
-git remote       PROJECT -v --verbose
+git branch       CHANGES PROJECT -avrvq --all --remotes --verbose --show-current --list? --contains? --no-contains? --merged? --no-merged? --points-at= --format= --sort= --color --no-color --column --no-column
+git tag          CHANGES PROJECT -n+ -l? --list? --contains? --merged? --no-merged? --points-at= --format= --sort= --column --no-column
+git remote       CHANGES PROJECT -v --verbose
 git stash\ list  PROJECT LOG
 git stash\ show  PROJECT FILE... DIFF
 git worktree\ list PROJECT -v -z --porcelain
 git reflog       PROJECT LOG
 git reflog\ show PROJECT FILE... LOG
 git remote\ get-url PROJECT --all --push TEXT...
-git config       PROJECT -lz --list --show-origin --show-scope --global --local --system --get= --get-all= --get-regexp= --bool --type=
+git config       PROJECT -lz --list --show-origin --show-scope --global --local --system --get= --get-all= --get-regexp= --bool --type= SETTING
 git rev-parse    PROJECT FILE... -q --abbrev-ref --absolute-git-dir --all --git-common-dir --git-dir --git-path= --is-bare-repository --is-inside-work-tree --short --show-prefix --show-superproject-working-tree --show-toplevel --symbolic-full-name --verify
 git ls-files     PROJECT FILE... -cdmoistuvz -x= -X@ --cached --deleted --modified --others --ignored --stage --unmerged --exclude= --exclude-standard --error-unmatch --full-name --directory --eol
 git ls-tree      PROJECT FILE... -drtlz --name-only --name-status --full-name --full-tree --long --abbrev --format=
@@ -143,9 +146,10 @@ var shared = map[string]string{
 
 // A program is a line of the table.
 type program struct {
+	name    string
 	options map[string]string // from the name of an option to what follows it in the table
 	marks   map[string]bool   // such as PROJECT
-	text    string            // what the first argument is: TEXT, SED, AWK, JQ, PRINTF or FORMAT, or empty for a path
+	text    string            // what the first argument is: TEXT, SED, AWK, JQ, PRINTF, FORMAT or SETTING, or empty for a path
 }
 
 // programs are the lines of the table by their names. The name of a git command has two words.
@@ -166,11 +170,11 @@ func parseTable(table string) map[string]program {
 			name += " " + strings.ReplaceAll(words[0], "\x00", " ")
 			words = words[1:]
 		}
-		p := program{options: map[string]string{}, marks: map[string]bool{}}
+		p := program{name: name, options: map[string]string{}, marks: map[string]bool{}}
 		for _, w := range words {
 			option := strings.TrimRight(w, "=@%?!.*+&")
 			switch {
-			case w == "TEXT" || w == "SED" || w == "AWK" || w == "JQ" || w == "PRINTF" || w == "FORMAT":
+			case w == "TEXT" || w == "SED" || w == "AWK" || w == "JQ" || w == "PRINTF" || w == "FORMAT" || w == "SETTING":
 				p.text = w
 			case !strings.HasPrefix(w, "-") || w == "-*" || w == "-#":
 				p.marks[w] = true

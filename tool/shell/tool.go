@@ -1,11 +1,13 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -37,14 +39,14 @@ func newOptions(opts []Option) options {
 
 // Overlap declares commands that may run beside calls that do not write to the project, such as "go test" or "npm run lint".
 // They must bear to run at the same time as themselves and each other. [Policy] still asks about them,
-// unless [Allow] names them too.
+// unless [Allow] names them too. Its rules are written like those of Allow, and [New] returns an
+// error for one that is not valid. Blank ones are ignored.
 func Overlap(commands ...string) Option {
+	isBlank := func(command string) bool { return strings.TrimSpace(command) == "" }
+	rules, err := parseRules("overlap", slices.DeleteFunc(slices.Clone(commands), isBlank))
 	return func(o *options) {
-		for _, c := range commands {
-			if words := strings.Fields(c); len(words) > 0 {
-				o.declared = append(o.declared, words)
-			}
-		}
+		o.declared = append(o.declared, rules...)
+		o.err = cmp.Or(o.err, err)
 	}
 }
 
@@ -69,8 +71,8 @@ func New(root *keys.Root, opts ...Option) (*tool.Tool, error) {
 		return nil, fmt.Errorf("the shell tool needs bash: %w", err)
 	}
 	o := newOptions(opts)
-	if o.err != nil {
-		return nil, o.err
+	if err := cmp.Or(o.err, mustBeWhole(root)); err != nil {
+		return nil, err
 	}
 	return tool.New(tool.Spec[arguments, output]{
 		Name:        "shell",
@@ -80,6 +82,10 @@ func New(root *keys.Root, opts ...Option) (*tool.Tool, error) {
 			o := o
 			if in.Timeout > 0 {
 				o.timeout = time.Duration(min(in.Timeout, 24*60*60)) * time.Second
+			}
+			if call := tool.InvocationOf(ctx); call != nil && call.Class.Exclusive() {
+				// Scripts rely on git status to refresh the index, as before git diff-index.
+				o.env = []string{"GIT_OPTIONAL_LOCKS=" + cmp.Or(os.Getenv("GIT_OPTIONAL_LOCKS"), "1")}
 			}
 			return run(ctx, bash, root.Name(), in.Command, o)
 		},
@@ -109,7 +115,7 @@ func Policy(root *keys.Root, call *tool.Invocation, opts ...Option) tool.Verdict
 }
 
 // Env returns variables that a host must add to the environment of a command for the answer of [Classify] to hold. Without
-// them, git writes its index when it only reads, and bash and other programs can run what the environment names. PWD must be the
+// them, git status writes the index, and bash and other programs can run what the environment names. PWD must be the
 // root without links, as in the tool of [New].
 func Env() []string {
 	env := []string{
@@ -117,7 +123,7 @@ func Env() []string {
 		"RIPGREP_CONFIG_PATH=", "TAR_OPTIONS=",
 	}
 	n, _ := strconv.Atoi(os.Getenv("GIT_CONFIG_COUNT"))
-	for _, setting := range []string{"core.fsmonitor", "diff.autoRefreshIndex", "log.showSignature"} {
+	for _, setting := range []string{"core.fsmonitor", "log.showSignature"} {
 		env = append(env, fmt.Sprintf("GIT_CONFIG_KEY_%d=%s", n, setting), fmt.Sprintf("GIT_CONFIG_VALUE_%d=false", n))
 		n++
 	}

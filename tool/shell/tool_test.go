@@ -18,7 +18,7 @@ import (
 	"github.com/keywave-go/keywave/tool/keys"
 )
 
-func call(t testing.TB, arguments any) tool.Call {
+func call(t require.TestingT, arguments any) tool.Call {
 	data, err := json.Marshal(arguments)
 	require.NoError(t, err)
 	return tool.Call{Name: "shell", Arguments: string(data)}
@@ -139,4 +139,25 @@ func TestPolicy(t *testing.T) {
 		assert.Equal(t, want, Policy(root, &tool.Invocation{Call: c, Arguments: json.RawMessage(c.Arguments)}, Overlap("go vet")), command)
 	}
 	assert.Equal(t, tool.Deny, Policy(root, &tool.Invocation{}).Action)
+}
+
+func TestAKilledCommandSkipsItsDependents(t *testing.T) {
+	t.Parallel()
+	root := newRoot(t)
+	bash, err := New(root)
+	require.NoError(t, err)
+	set, err := tool.NewSet(bash)
+	require.NoError(t, err)
+	for first, want := range map[arguments]tool.Code{
+		{Command: "sleep 1000; cp a z", Timeout: 1}:     tool.NotRun,
+		{Command: "(sleep 1000; cp a z) &>/dev/null &"}: tool.NotRun,
+		{Command: "cp missing z"}:                       "",
+	} {
+		pipeline := tool.Pipeline{SkipDependents: true}
+		calls := []tool.Call{call(t, first), call(t, arguments{Command: "rm a"})}
+		results, err := pipeline.Run(t.Context(), set, calls)
+		require.NoError(t, err)
+		assert.False(t, results[0].IsError, first)
+		assert.Equal(t, want, results[1].Code, first)
+	}
 }

@@ -40,7 +40,7 @@ func newTracer(t *testing.T) *tracer {
 var (
 	tracedWrite = regexp.MustCompile(`^\d+ +(open\w*\(.*(O_WRONLY|O_RDWR|O_CREAT|O_TRUNC)|creat|rename|unlink|mkdir|rmdir|link|symlink|chmod|fchmodat|chown|lchown|fchownat|truncate|utime|mknod|setxattr)`)
 	tracedPath  = regexp.MustCompile(`"/dev/[^."]*"`)
-	tracedStart = regexp.MustCompile(`^(\d+) +execve\((.*)\) = 0`)
+	tracedStart = regexp.MustCompile(`^(\d+) +execve\((.*)(\) = 0| <unfinished)`)
 )
 
 // writes returns the system calls with which a command writes outside of /dev, each with the program that makes it.
@@ -60,8 +60,10 @@ func (tr *tracer) writes(command string, env []string) (found []string) {
 		if m := tracedStart.FindStringSubmatch(line); m != nil {
 			programs[m[1]] = m[2]
 		}
-		if tracedWrite.MatchString(line) && !tracedPath.MatchString(line) {
-			pid, call, _ := strings.Cut(strings.TrimSpace(line), " ")
+		pid, call, _ := strings.Cut(strings.TrimSpace(line), " ")
+		// git diff gives right answers only if it may refresh the file times in its index.
+		refreshes := strings.Contains(programs[pid], `"diff"`) && strings.Contains(call, "/index.lock")
+		if tracedWrite.MatchString(line) && !tracedPath.MatchString(line) && !refreshes {
 			found = append(found, programs[pid]+": "+call)
 		}
 	}
@@ -77,7 +79,7 @@ func TestReadsOnlyRead(t *testing.T) {
 		assert.Empty(t, tr.writes(tt.command, Env()), tt.command)
 	}
 	assert.NotEmpty(t, tr.writes("echo > x", Env()))
-	assert.NotEmpty(t, tr.writes("git diff", nil), "without Env, git writes its index")
+	assert.NotEmpty(t, tr.writes("git status", nil), "without Env, git writes its index")
 }
 
 // Neither do the programs of the table, with each of their options.

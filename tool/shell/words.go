@@ -135,10 +135,10 @@ func (a *analysis) inspect(w *syntax.Word) (known bool, err error) {
 				err = a.notFollowed(n)
 				return false
 			}
-			if name := n.Param.Value; inherited.MatchString(name) && a.vars[name] == "" && !slices.Contains(harmless, name) {
+			if name := n.Param.Value; isInherited(name) && a.vars[name] == "" && !slices.Contains(harmless, name) {
 				a.ask = "it reads $" + name + ", and the environment can contain keys"
 			}
-			if _, ok := a.vars[n.Param.Value]; !ok || n.Index != nil || n.Short && hasBraces(w) || n.Exp != nil && !plainPattern.MatchString(n.Exp.Word.Lit()) {
+			if _, ok := a.vars[n.Param.Value]; !ok || n.Index != nil || n.Short && hasBraces(w) || !hasPlainOperand(n) {
 				known = false
 			}
 			return true
@@ -159,8 +159,22 @@ func (a *analysis) inspect(w *syntax.Word) (known bool, err error) {
 	return known, err
 }
 
-// inherited matches the names of variables that can come from the environment.
-var inherited = regexp.MustCompile(`[A-Z]`)
+// isInherited reports whether a variable can come from the environment, as http_proxy can too.
+func isInherited(name string) bool {
+	return name != strings.ToLower(name) || name != "_" && os.Getenv(name) != ""
+}
+
+// hasPlainOperand reports whether bash and the parser agree on what follows the operator of an
+// expansion. Nothing may follow it, as in ${HOME:-}.
+func hasPlainOperand(p *syntax.ParamExp) bool {
+	if p.Repl != nil { // only bash gives a meaning to #, % and &
+		from, to := p.Repl.Orig, p.Repl.With
+		return from != nil && plainText.MatchString(from.Lit()) && (to == nil || plainText.MatchString(to.Lit()))
+	}
+	return p.Exp == nil || p.Exp.Word == nil || plainPattern.MatchString(p.Exp.Word.Lit())
+}
+
+var plainText = regexp.MustCompile(`^[\w.-]+$`)
 
 // harmless lists inherited variables, and some that bash sets, whose values are not secret.
 var harmless = []string{"HOME", "LANG", "OLDPWD", "PATH", "PIPESTATUS", "PWD", "RANDOM", "SHELL", "TMPDIR", "USER"}
