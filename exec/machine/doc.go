@@ -3,7 +3,7 @@
 //
 //	dir, err := root.Follow(".") // root is from package tool/keys
 //	…
-//	domain, err := machine.Open(machine.Scope(dir.Key))
+//	domain, err := machine.Open(machine.Project(root.Name(), dir.Key))
 //	…
 //	results, err := tool.Run(ctx, tools, calls, exec.In(domain))
 //
@@ -16,18 +16,36 @@
 //   - For other scopes, an exclusive call writes the trees of its own scope. So a directory and its
 //     subdirectory wait for each other, and unrelated directories do not. In the same way, a call
 //     that only reads and claims all files (the tree of the first name of a key in its scope) reads
-//     the trees of its scope.
+//     the trees of its scope. If such a call also has claims on particular keys, they count too.
 //   - All other claims count on the whole machine.
 //
 // An exclusive call that changes something outside its scope is not kept apart from the calls
 // there.
 //
-// # Processes that end or stop
+// # Projects
 //
-// If a process ends, however it does, waiting calls get its claims in about 50 ms at most. A
-// process that is suspended keeps its claims and its places in the queue, and holds up only the
-// calls that conflict with them. So leases are never lost. [exec.Block] names the process that a
-// call waits for.
+// With [Project], the scope is the git repository, so agents in two of its folders do not run git
+// at the same time. Two more rules keep projects from waiting for each other:
+//
+//   - A project ends where a repository, worktree or submodule inside it begins. Its exclusive
+//     calls, and its reads of whole trees, do not conflict with what a Project in there does to its
+//     own files. Claims that name a path in the other project count as usual, and so does a
+//     declared write of a tree that contains it.
+//   - A call from another scope that claims a tree above the project, such as a search of the
+//     parent directory, holds up the project only while it runs. While it waits, the project's
+//     calls pass it, so it may wait until all projects in that tree are idle at once.
+//
+// # Waiting
+//
+// When a call waits for another process, its [exec.Block] names the call that runs there, even if
+// other waiting calls are in between. It has the tool, the argument "command" or "path", and the
+// directory. [Domain.Calls] lists all calls, and [MaxWait] limits the wait.
+//
+// If a process ends, however it does, waiting calls get its claims in about 50 ms at most. If more
+// than ten processes wait, that time is 5 ms for each of them.
+//
+// A suspended process keeps the claims of its running calls, so leases are never lost. Its waiting
+// calls are passed after three seconds, and get their places back when it continues.
 //
 // # Processes that a call starts
 //
@@ -48,6 +66,13 @@
 // have no lock, and the next process removes them, also if they are damaged. If the file of a
 // running call is deleted or emptied, other processes no longer wait for that call. If it is
 // garbled, all of them do. A call whose file cannot be written fails, except with [Fallback].
+//
+// A process sets the time of its files every second, to show that it is not suspended. On Linux
+// with a local file system, a busy process learns of new files through inotify, so a call costs
+// about the same however many others wait. Elsewhere each call lists the directory.
+//
+// All releases read each other's files and wait for each other. The calls of a release without
+// [Project] include nested repositories, and keep their places while suspended.
 //
 // The order of the queue and the fencing tokens come from the system's clock. If that is set back,
 // calls of different processes can change places, but conflicting ones still never overlap.

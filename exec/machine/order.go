@@ -2,12 +2,9 @@ package machine
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/keywave-go/keywave/exec"
-	"github.com/keywave-go/keywave/plan"
 )
 
 // An entry is the content of a file: a call that waits, or one that runs or is about to. Processes
@@ -20,6 +17,16 @@ type entry struct {
 	Process string // see self
 	Parents []string
 	PID     int
+
+	// Older releases neither write nor read these.
+	Project    bool   `json:",omitempty"` // the scope is that of [Project]
+	Repository bool   `json:",omitempty"` // and it is the top of a repository
+	Heartbeat  bool   `json:",omitempty"` // the process keeps setting the time of the file
+	Started    int64  `json:",omitempty"` // when it began to run, in Unix nanoseconds
+	Summary    string `json:",omitempty"`
+	Dir        string `json:",omitempty"`
+
+	sighting
 }
 
 // compare orders entries by their places. The two entries of one call are equal.
@@ -27,43 +34,11 @@ func compare(a, b *entry) int {
 	return cmp.Or(cmp.Compare(a.Place, b.Place), cmp.Compare(a.Process, b.Process))
 }
 
-// callFor returns the classification of e as it counts for the other call.
-func (e *entry) callFor(other *entry) plan.Call {
-	switch {
-	case len(e.Scope) == 0 || slices.Equal(e.Scope, other.Scope):
-	case e.Call.Exclusive():
-		return plan.WritesTree(e.Scope...)
-	case e.readsEverything():
-		return plan.ReadsTree(e.Scope...)
-	}
-	return e.Call
-}
-
-// readsEverything reports whether the call only reads, without saying what.
-func (e *entry) readsEverything() bool {
-	writes := func(c plan.Claim) bool { return c.Access != plan.Read }
-	return !slices.ContainsFunc(e.Call.Claims, writes) && slices.ContainsFunc(e.Scope, func(key string) bool {
-		top, _, below := strings.Cut(key, "/")
-		return below && e.Call.Covers(plan.Claim{Key: top, Access: plan.Read, Tree: true})
-	})
-}
+func latestFirst(a, b *entry) int { return compare(b, a) }
 
 func (e *entry) childOf(other *entry) bool { return slices.Contains(e.Parents, other.Process) }
 
-// block describes why e waits for the other call.
-func (e *entry) block(other *entry) exec.Block {
-	b := exec.Block{By: other.By}
-	b.Mine, b.Other, _ = plan.Overlap(e.callFor(other), other.callFor(e))
-	if other.Process != e.Process {
-		if b.By.Lane != "" {
-			b.By.Lane += " in "
-		}
-		b.By.Lane += fmt.Sprint("process ", other.PID)
-	}
-	return b
-}
-
-// A queue has the entries of all processes, the latest first.
+// A queue has the entries of several processes, the latest first.
 type queue []*entry
 
 // blocks returns a function that reports whether an entry is in the way of e.
@@ -73,8 +48,13 @@ func (q queue) blocks(e *entry) func(*entry) bool {
 	passes := len(e.Parents) > 0 && slices.ContainsFunc(q, e.childOf)
 	return func(other *entry) bool {
 		order := compare(other, e)
-		ahead := other.Runs || order < 0 && (!passes || slices.Equal(e.Parents, other.Parents))
-		return ahead && order != 0 && !e.childOf(other) && plan.Conflict(e.callFor(other), other.callFor(e))
+		keepsPlace := order < 0 && !other.suspended && (!passes || slices.Equal(e.Parents, other.Parents))
+		ahead := other.Runs || keepsPlace
+		if !ahead || order == 0 || e.childOf(other) {
+			return false
+		}
+		_, _, conflicts := e.conflict(other)
+		return conflicts
 	}
 }
 
@@ -84,6 +64,46 @@ func (q queue) blocker(e *entry) *entry {
 		return q[i]
 	}
 	return nil
+}
+
+// cause follows the wait of e to the call that runs, or else to the first one that waits. It also
+// returns the call on the way that conflicts with the cause. Both are nil if nothing blocks e.
+func (q queue) cause(e *entry) (cause, waiter *entry) {
+	for {
+		next := q.firstBlocker(e)
+		if next == nil {
+			return cause, waiter
+		}
+		if next.Runs {
+			return next, e
+		}
+		cause, waiter = next, e
+		e = next
+	}
+}
+
+// firstBlocker returns the first running call in the way of e, or else the first waiting one.
+func (q queue) firstBlocker(e *entry) *entry {
+	blocks := q.blocks(e)
+	for _, runs := range []bool{true, false} {
+		for _, other := range slices.Backward(q) {
+			if other.Runs == runs && blocks(other) {
+				return other
+			}
+		}
+	}
+	return nil
+}
+
+// processes counts the processes that have a matching entry.
+func (q queue) processes(match func(*entry) bool) int {
+	found := map[string]bool{}
+	for _, e := range q {
+		if !found[e.Process] && match(e) {
+			found[e.Process] = true
+		}
+	}
+	return len(found)
 }
 
 // deadlocked reports whether e is the latest waiting call in a cycle. Entries do not say which call

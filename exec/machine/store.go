@@ -10,8 +10,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
+	"time"
 
 	"github.com/gofrs/flock"
 )
@@ -24,9 +23,8 @@ const (
 // A store is the directory with the entries of all processes. It has no lock of its own, because a
 // process that was suspended with that lock would hold up all others.
 type store struct {
-	dir   string
-	own   map[string]*entry // by the names of their files
-	other map[string]*entry // as of the last read; the content of a file never changes
+	dir string
+	own map[string]*entry // by the names of their files
 
 	failed func(error) // if not nil, it gets the errors of the directory, and calls go on
 }
@@ -63,7 +61,6 @@ type file struct {
 func (s *store) add(e entry) (*file, error) {
 	data, _ := json.Marshal(e) // has only strings and numbers
 	f := &file{entry: &e}
-	e.Call.Claims = slices.Clone(e.Call.Claims)
 	// JSON replaces invalid UTF-8, and this process must compare the same keys as the others.
 	if bytes.Contains(data, []byte(`\ufffd`)) || bytes.ContainsRune(data, '\ufffd') {
 		f.entry = new(entry)
@@ -129,51 +126,47 @@ func discard(lock *flock.Flock) {
 	}
 }
 
-// read returns all entries. With probe, it checks that the processes of known ones still exist.
-func (s *store) read(probe bool) (queue, error) {
-	files, err := os.ReadDir(s.dir)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) && !s.tolerates(err) {
-		return nil, err
+// touch sets the time of all files that this store has added.
+func (s *store) touch() {
+	now := time.Now()
+	for name := range s.own {
+		_ = os.Chtimes(filepath.Join(s.dir, name), now, now) // at worst a waiting call is passed
 	}
-	var q queue
-	other := map[string]*entry{}
-	for _, f := range files {
-		name := f.Name()
-		if s.own[name] != nil || !strings.HasSuffix(name, extension) || !f.Type().IsRegular() {
-			continue
-		}
-		e := s.other[name]
-		if e == nil || probe {
-			if e, err = load(filepath.Join(s.dir, name), e); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return nil, err
-			}
-		}
-		if e != nil {
-			other[name], q = e, append(q, e)
-		}
-	}
-	s.other = other
-	for _, e := range s.own {
-		q = append(q, e)
-	}
-	slices.SortFunc(q, func(a, b *entry) int { return compare(b, a) })
-	return q, nil
 }
 
-// load returns the entry in a file, which may be known already, or nil if the file does not count.
-func load(path string, known *entry) (*entry, error) {
+// list returns the names in the directory.
+func (s *store) list() ([]string, error) {
+	dir, err := os.Open(s.dir)
+	if err != nil {
+		return nil, err
+	}
+	defer dir.Close()
+	return dir.Readdirnames(-1)
+}
+
+// statLocked describes a file that a process has locked. For one that does not count, the error is
+// [fs.ErrNotExist]. It removes the file of a process that has ended.
+func statLocked(path string) (os.FileInfo, error) {
+	info, err := os.Lstat(path)
+	ended := false
 	lock := flock.New(path, flock.SetFlag(os.O_RDONLY))
-	switch ended, err := lock.TryRLock(); {
+	if err == nil && info.Mode().IsRegular() {
+		ended, err = lock.TryRLock()
+	}
+	switch {
 	case errors.Is(err, fs.ErrPermission): // of another user, as after sudo; it could stay forever
-		return nil, nil
 	case err != nil:
 		return nil, err
 	case ended:
 		discard(lock)
-		return nil, nil
-	case known != nil:
-		return known, nil
+	case info.Mode().IsRegular():
+		return info, nil
 	}
+	return nil, fs.ErrNotExist
+}
+
+// readEntry returns the entry in a file, or nil if it is not complete.
+func readEntry(path string) (*entry, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err

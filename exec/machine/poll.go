@@ -1,0 +1,128 @@
+package machine
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// The pause between two looks at the other processes grows while the queue stands still.
+const (
+	minPause          = 200 * time.Microsecond
+	maxPause          = 50 * time.Millisecond
+	pausePerContender = 10 * time.Microsecond // a look takes time for each of them
+	pausePerCall      = 2 * time.Millisecond  // that must run first
+	pausePerProcess   = 5 * time.Millisecond  // so all together look about 200 times a second
+)
+
+// A process sets the time of its files at an interval. If it stops, it counts as suspended. A wrong
+// guess only changes the order, because a call looks for running calls before it starts.
+const (
+	heartbeatInterval = time.Second
+	maxSilence        = 3 * time.Second
+)
+
+// addContender makes a lease wait for the calls of other Domains.
+func (d *Domain) addContender(l *lease) {
+	l.contends = time.Now()
+	i, _ := slices.BinarySearchFunc(d.contenders, l, byPlace)
+	d.contenders = slices.Insert(d.contenders, i, l)
+	d.lookSoon()
+}
+
+func (d *Domain) shortestPause() time.Duration {
+	return minPause + time.Duration(len(d.contenders))*pausePerContender
+}
+
+// lookSoon starts again with short pauses. It never puts off a look.
+func (d *Domain) lookSoon() {
+	d.pause = d.shortestPause()
+	if d.timer == nil || time.Until(d.nextLook) > d.pause {
+		d.schedule()
+	}
+}
+
+// schedule sets the timer for the next look.
+func (d *Domain) schedule() {
+	if d.timer != nil {
+		d.timer.Stop()
+		d.timer = nil
+	}
+	if len(d.contenders) == 0 {
+		d.ahead = 0
+		return
+	}
+	// The random part separates two processes that keep giving way to each other.
+	pause := d.pause - rand.N(d.pause/4)
+	d.nextLook = time.Now().Add(pause)
+	d.timer = time.AfterFunc(pause, d.look)
+}
+
+// look grants the contenders that need not wait any more.
+func (d *Domain) look() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	err := d.others.refresh()
+	for _, l := range d.contenders {
+		if err == nil {
+			l.advance()
+		}
+		l.expire()
+	}
+	d.contenders = slices.DeleteFunc(d.contenders, func(l *lease) bool { return !l.waits() })
+	if len(d.contenders) > 0 {
+		d.adjustPause()
+	}
+	d.schedule()
+}
+
+// adjustPause lets a process look often only if the queue moves and its turn is near.
+func (d *Domain) adjustPause() {
+	q := d.others.entries
+	ahead := q.processes(q.blocks(d.contenders[0].file.entry))
+	if ahead == d.ahead {
+		d.pause = d.pause * 5 / 4
+	} else {
+		d.pause = d.shortestPause() + time.Duration(max(ahead-1, 0))*pausePerCall
+	}
+	d.ahead = ahead
+	if d.pause > maxPause {
+		waiting := q.processes(func(e *entry) bool { return !e.Runs })
+		d.pause = min(d.pause, max(maxPause, time.Duration(waiting)*pausePerProcess))
+	}
+}
+
+// beat shows that this process is not suspended, and does what is too slow for each look.
+func (d *Domain) beat() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.heartbeat == nil {
+		return
+	}
+	d.store.touch()
+	if len(d.contenders) > 0 && len(d.template.Parents) > 0 {
+		d.breakDeadlocks()
+	}
+	d.heartbeat.Reset(heartbeatInterval)
+}
+
+func (d *Domain) breakDeadlocks() {
+	q, err := d.others.all()
+	if err != nil {
+		return // Blocked reports it
+	}
+	for l := range d.leases {
+		if l.waits() && q.deadlocked(l.file.entry) {
+			l.fail(fmt.Errorf("deadlock: %v waits for the call that started this process", l.explain().By))
+		}
+	}
+}
+
+// rest stops the timers when the last call has ended.
+func (d *Domain) rest() {
+	d.heartbeat.Stop()
+	d.heartbeat = nil
+	d.contenders = nil
+	d.schedule()
+}
