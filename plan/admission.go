@@ -106,15 +106,18 @@ func Waves(a Admission, calls ...Call) [][]int {
 
 // A ledger records how far each call has got. All admissions of this package keep one.
 type ledger struct {
-	calls     []record
-	waiting   int // how many calls have neither started nor settled
-	committed int // how many calls are committed
+	calls     []record // those that are not committed
+	waiting   int      // how many calls have neither started nor settled
+	committed int      // how many calls are committed
 }
 
 type record struct {
 	Call
 	state     state
 	suspended bool // it has started, but waits for something else
+
+	entry *Entry[int] // in a queue of the admission, or nil
+	wave  int         // with first-fit
 }
 
 type state uint8
@@ -133,25 +136,33 @@ func (l *ledger) submit(calls []Call) {
 	}
 }
 
-// in reports whether call i exists and is in the state.
-func (l *ledger) in(i int, s state) bool { return i >= 0 && i < len(l.calls) && l.calls[i].state == s }
+// submitted returns how many calls there have been.
+func (l *ledger) submitted() int { return l.committed + len(l.calls) }
+
+// call returns the record of a call that is not committed.
+func (l *ledger) call(i int) *record { return &l.calls[i-l.committed] }
+
+// in reports whether call i exists, is not committed, and is in the state.
+func (l *ledger) in(i int, s state) bool {
+	return i >= l.committed && i < l.submitted() && l.call(i).state == s
+}
 
 // reclassify records a new classification. It returns false if it is the old one.
 func (l *ledger) reclassify(i int, c Call) (changed bool) {
-	old := l.calls[i].Call
-	l.calls[i].Call = c
+	old := l.call(i).Call
+	l.call(i).Call = c
 	return old.ConcurrencySafe != c.ConcurrencySafe || !slices.Equal(old.Claims, c.Claims)
 }
 
 // Wait implements [Admission].
 func (l *ledger) Wait(i int) {
 	if l.in(i, running) {
-		l.calls[i].suspended = true
+		l.call(i).suspended = true
 	}
 }
 
 func (l *ledger) start(i int) {
-	l.calls[i].state = running
+	l.call(i).state = running
 	l.waiting--
 }
 
@@ -163,22 +174,25 @@ func (l *ledger) settle(i int) bool {
 	case !l.in(i, running):
 		return false
 	}
-	l.calls[i].state = settled
+	l.call(i).state = settled
 	return true
 }
 
-// commit returns false if call i is not the next one to commit.
-func (l *ledger) commit(i int) bool {
+// commit forgets call i and returns its record. It does nothing, and returns the zero record, if
+// the call is not the next one to commit.
+func (l *ledger) commit(i int) record {
 	if i != l.committed || !l.in(i, settled) {
-		return false
+		return record{}
 	}
+	r := l.calls[0]
+	l.calls = l.calls[1:]
 	l.committed++
-	return true
+	return r
 }
 
 // blocker describes why call i waits for call by.
 func (l *ledger) blocker(i, by int) Blocker {
-	a, b := l.calls[i].Call, l.calls[by].Call
+	a, b := l.call(i).Call, l.call(by).Call
 	if a.Exclusive() || b.Exclusive() {
 		return Blocker{Call: by, Reason: ByExclusive}
 	}

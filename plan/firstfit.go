@@ -21,8 +21,6 @@ type firstFit struct {
 	ledger
 	waves   []*fitWave // nil before the current one
 	current int
-	entries []*Entry[int] // by call: in the queue of its wave
-	waveOf  []int         // by call
 
 	// Waves after the current one only fill up, so no search needs to be repeated there.
 	skip  map[attempt]int // a wave to go on with, because all before it are taken
@@ -54,23 +52,22 @@ func (p part) call() Call {
 }
 
 func (f *firstFit) Submit(calls ...Call) {
-	first := len(f.calls)
+	first := f.submitted()
 	f.submit(calls)
-	for i := first; i < len(f.calls); i++ {
-		f.entries, f.waveOf = append(f.entries, nil), append(f.waveOf, 0)
+	for i := first; i < f.submitted(); i++ {
 		f.place(i)
 	}
 }
 
 func (f *firstFit) place(i int) {
-	c, w := f.calls[i].Call, f.current
+	c, w := f.call(i).Call, f.current
 	if !f.fits(c, w) {
 		w = f.search(c)
 	}
 	if w == len(f.waves) {
 		f.waves = append(f.waves, new(fitWave))
 	}
-	f.entries[i], f.waveOf[i] = f.waves[w].unsettled.Add(c, i), w
+	f.call(i).entry, f.call(i).wave = f.waves[w].unsettled.Add(c, i), w
 	f.waves[w].waiting.add(i)
 }
 
@@ -129,8 +126,8 @@ func (f *firstFit) searchPart(p part, w int) int {
 }
 
 func (f *firstFit) remove(i int) {
-	w := f.waveOf[i]
-	f.waves[w].unsettled.Remove(f.entries[i])
+	w := f.call(i).wave
+	f.waves[w].unsettled.Remove(f.call(i).entry)
 	f.waves[w].waiting.remove(i)
 	if w != f.current { // it has room again
 		f.skip, f.found = nil, nil
@@ -168,16 +165,19 @@ func (f *firstFit) Settle(i int) {
 	for ; f.current < len(f.waves) && f.fits(Call{}, f.current); f.current++ {
 		f.waves[f.current] = nil
 	}
+	if f.current == len(f.waves) { // no call is left, so the waves can be counted from 0 again
+		*f = firstFit{ledger: f.ledger}
+	}
 }
 
-func (f *firstFit) Commit(int) {}
+func (f *firstFit) Commit(i int) { f.commit(i) }
 
 func (f *firstFit) Blocked(i int) (Blocker, bool) {
-	if !f.in(i, waiting) || f.waveOf[i] == f.current {
+	if !f.in(i, waiting) || f.call(i).wave == f.current {
 		return Blocker{}, false
 	}
 	wave := &f.waves[f.current].unsettled
-	by := wave.lastConflict(f.calls[i].Call)
+	by := wave.lastConflict(f.call(i).Call)
 	if by == nil {
 		by = wave.lastConflict(Call{})
 	}

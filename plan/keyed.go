@@ -8,24 +8,22 @@ func NewKeyed() Admission { return new(keyed) }
 
 type keyed struct {
 	ledger
-	queue   Queue[int]
-	entries []*Entry[int] // by call; nil after it was removed from the queue
-	ready   indexes       // the waiting calls that conflict with no earlier one
+	queue Queue[int]
+	ready indexes // the waiting calls that conflict with no earlier one
 }
 
 func (k *keyed) Submit(calls ...Call) {
-	first := len(k.calls)
+	first := k.submitted()
 	k.submit(calls)
 	k.queue.expect(len(calls))
-	for i := first; i < len(k.calls); i++ {
-		k.entries = append(k.entries, nil)
+	for i := first; i < k.submitted(); i++ {
 		k.enqueue(i)
 	}
 }
 
 func (k *keyed) enqueue(i int) {
-	k.entries[i] = k.queue.Add(k.calls[i].Call, i)
-	if k.calls[i].state == waiting && !k.entries[i].Waits() {
+	k.call(i).entry = k.queue.Add(k.call(i).Call, i)
+	if k.call(i).state == waiting && !k.call(i).entry.Waits() {
 		k.ready.add(i)
 	}
 }
@@ -38,7 +36,7 @@ func (k *keyed) Next() (int, bool) {
 }
 
 // mayStart reports whether a call that is ready may start: an exclusive one also waits for the commits before it.
-func (k *keyed) mayStart(i int) bool { return k.committed == i || !k.calls[i].Exclusive() }
+func (k *keyed) mayStart(i int) bool { return k.committed == i || !k.call(i).Exclusive() }
 
 func (k *keyed) Start(i int, c Call) bool {
 	if !k.in(i, waiting) {
@@ -60,9 +58,9 @@ func (k *keyed) Start(i int, c Call) bool {
 func (k *keyed) requeue() {
 	k.queue, k.ready = Queue[int]{}, nil
 	for _, runs := range []bool{true, false} {
-		for i, e := range k.entries {
-			if e != nil && runs == (k.calls[i].state == running) {
-				k.enqueue(i)
+		for at, r := range k.calls {
+			if r.entry != nil && runs == (r.state == running) {
+				k.enqueue(k.committed + at)
 			}
 		}
 	}
@@ -73,31 +71,32 @@ func (k *keyed) Settle(i int) {
 		return
 	}
 	k.ready.remove(i)
-	if !k.calls[i].Exclusive() {
-		k.remove(i)
+	if !k.call(i).Exclusive() {
+		k.remove(k.call(i))
 	}
 }
 
 func (k *keyed) Commit(i int) {
-	if k.commit(i) && k.entries[i] != nil {
-		k.remove(i)
+	r := k.commit(i)
+	if r.entry != nil {
+		k.remove(&r)
 	}
 }
 
-func (k *keyed) remove(i int) {
-	for _, e := range k.queue.Remove(k.entries[i]) {
-		if k.calls[e.Value].state == waiting {
+func (k *keyed) remove(r *record) {
+	for _, e := range k.queue.Remove(r.entry) {
+		if k.call(e.Value).state == waiting {
 			k.ready.add(e.Value)
 		}
 	}
-	k.entries[i] = nil
+	r.entry = nil
 }
 
 func (k *keyed) Blocked(i int) (Blocker, bool) {
 	if !k.in(i, waiting) {
 		return Blocker{}, false
 	}
-	if by := k.entries[i].Blocker(); by != nil {
+	if by := k.call(i).entry.Blocker(); by != nil {
 		return k.blocker(i, by.Value), true
 	}
 	if !k.mayStart(i) {

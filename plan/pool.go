@@ -12,10 +12,10 @@ type rolling struct {
 
 // mustBeAlone reports whether the pool must run a call alone.
 func (r *rolling) mustBeAlone(i int) bool {
-	if r.calls[i].Exclusive() {
+	if r.call(i).Exclusive() {
 		return true
 	}
-	for _, c := range r.calls[i].Claims {
+	for _, c := range r.call(i).Claims {
 		if c.Access != Read {
 			return true
 		}
@@ -26,7 +26,7 @@ func (r *rolling) mustBeAlone(i int) bool {
 func (r *rolling) Submit(calls ...Call) { r.submit(calls) }
 
 func (r *rolling) Next() (int, bool) {
-	if r.next == len(r.calls) {
+	if r.next == r.submitted() {
 		return -1, false
 	}
 	_, blocked := r.Blocked(r.next)
@@ -47,7 +47,7 @@ func (r *rolling) Start(i int, c Call) bool {
 }
 
 func (r *rolling) advance() {
-	for ; r.next < len(r.calls) && !r.in(r.next, waiting); r.next++ {
+	for ; r.next < r.submitted() && !r.in(r.next, waiting); r.next++ {
 		if r.mustBeAlone(r.next) {
 			r.alone = r.next + 1
 		}

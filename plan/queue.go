@@ -54,7 +54,7 @@ func (q *Queue[T]) expect(n int) { q.unused = make([]Entry[T], n) }
 
 // Add appends a call to the queue.
 func (q *Queue[T]) Add(c Call, value T) *Entry[T] {
-	if q.removed > 64 && q.removed > len(q.entries)/2 {
+	if q.removed > fewRemoved && q.removed > len(q.entries)/2 {
 		q.compact()
 	}
 	q.added++
@@ -67,6 +67,9 @@ func (q *Queue[T]) Add(c Call, value T) *Entry[T] {
 	q.enter(e)
 	return e
 }
+
+// fewRemoved is how many removed calls are not worth a compaction.
+const fewRemoved = 64
 
 // compact forgets the removed calls and their keys.
 func (q *Queue[T]) compact() {
@@ -209,6 +212,9 @@ func (q *Queue[T]) Remove(e *Entry[T]) (ready []*Entry[T]) {
 		}
 	}
 	e.conflicts, e.blocker, e.blocked = nil, nil, nil
+	if q.removed > fewRemoved && q.removed == len(q.entries) { // no Add may come for a long time
+		q.compact()
+	}
 	return ready
 }
 

@@ -20,10 +20,10 @@ type waves struct {
 // Submit adds new calls to the current wave, unless an earlier call waits for the next one: it would have to wait for the
 // new calls too.
 func (w *waves) Submit(calls ...Call) {
-	first := len(w.calls)
+	first := w.submitted()
 	excluded := w.waiting - len(w.wave)
 	w.keyed.Submit(calls...)
-	w.messages = append(w.messages, len(w.calls))
+	w.messages = append(w.messages, w.submitted())
 	if excluded == 0 {
 		at, _ := slices.BinarySearch(w.ready, first)
 		w.join(w.ready[at:])
@@ -42,9 +42,9 @@ func (w *waves) advance() {
 	if w.unsettled > 0 || len(w.ready) == 0 {
 		return
 	}
-	end := len(w.calls)
+	end := w.submitted()
 	for i := w.committed; i < end; i++ {
-		if w.in(i, waiting) && w.entries[i].Waits() {
+		if w.in(i, waiting) && w.call(i).entry.Waits() {
 			message, _ := slices.BinarySearch(w.messages, i+1)
 			end = w.messages[message]
 			break
@@ -75,7 +75,7 @@ func (w *waves) Start(i int, c Call) bool {
 		}
 		w.requeue()
 		for _, j := range slices.Clone(w.wave) {
-			if w.entries[j].Waits() {
+			if w.call(j).entry.Waits() {
 				w.leave(j)
 			}
 		}
@@ -106,7 +106,7 @@ func (w *waves) Wait(i int) {
 }
 
 // inWave reports whether a call of the current wave runs.
-func (w *waves) inWave(i int) bool { return w.in(i, running) && !w.calls[i].suspended }
+func (w *waves) inWave(i int) bool { return w.in(i, running) && !w.call(i).suspended }
 
 func (w *waves) Settle(i int) {
 	if w.inWave(i) {
@@ -119,6 +119,9 @@ func (w *waves) Settle(i int) {
 
 func (w *waves) Commit(i int) {
 	w.keyed.Commit(i)
+	for len(w.messages) > 0 && w.messages[0] <= w.committed {
+		w.messages = w.messages[1:]
+	}
 	w.advance()
 }
 
@@ -130,7 +133,7 @@ func (w *waves) Blocked(i int) (Blocker, bool) {
 		return Blocker{}, false
 	}
 	// The call waits for the whole wave. Its last call is named, because that one is waited for in any case.
-	last := len(w.calls) - 1
+	last := w.submitted() - 1
 	for !w.inWave(last) && !w.wave.has(last) {
 		last--
 	}
