@@ -28,6 +28,8 @@ var (
 	ErrPaused = errors.New("an earlier call is paused")
 	// ErrAbsent: an earlier call that this one conflicts with has not come. See [Patience].
 	ErrAbsent = errors.New("an earlier call has not started")
+	// ErrOvertaken: the call has come after the gate gave up its place. See [Patience].
+	ErrOvertaken = errors.New("later calls have passed this one")
 )
 
 // A PanicError says that code of the caller panicked or called runtime.Goexit.

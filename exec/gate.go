@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"math"
@@ -52,6 +53,7 @@ type Gate struct {
 func NewGate(opts ...Option) (*Gate, error) {
 	g := &Gate{mu: make(chan struct{}, 1), places: map[int]*Place{}}
 	g.options = options{limit: math.MaxInt, patience: 10 * time.Second}
+	g.atGate = true
 	if err := g.apply(opts); err != nil {
 		return nil, err
 	}
@@ -71,16 +73,36 @@ func (g *Gate) unlock() { <-g.mu }
 // classify is called at once, and again whenever its answer can be out of date, as
 // [Job.Classify] is. It must not call the gate. If it is nil or panics, the call runs alone.
 func (g *Gate) Reserve(tool string, classify func() plan.Call) *Place {
+	return g.reserve(&Place{tool: tool, classifier: classify})
+}
+
+// ReserveContext is Reserve for a classification that needs the context of the call, or is slow.
+// [Place.Enter] calls classify, and until then no later call of the gate passes this one.
+//
+// classify is called again if a call of the gate has since written what this one claims, and in a
+// domain once more when the call holds its claims. If it fails or panics, the call waits for all
+// earlier ones. Unless that helps, Enter returns the error, and the call has delayed no other gate.
+func (g *Gate) ReserveContext(tool string, classify func(context.Context) (plan.Call, error)) *Place {
+	if classify == nil {
+		return g.Reserve(tool, nil)
+	}
+	p := &Place{tool: tool, lookup: &placeLookup{classify: classify}}
+	p.classifier = p.lookedUp
+	return g.reserve(p)
+}
+
+func (g *Gate) reserve(p *Place) *Place {
 	g.lock()
 	defer g.unlock()
-	for _, p := range g.overdue { // or a lost call would make a connection useless for good
-		if p.state == overdue {
-			g.remove(p)
+	for _, lost := range g.overdue { // or a lost call would make a connection useless for good
+		if lost.state == overdue {
+			lost.overtaken = true
+			g.remove(lost)
 		}
 	}
 	g.overdue = nil
-	p := &Place{gate: g, index: g.reserved, tool: tool, classifier: classify}
-	p.order = &classification{index: p.index}
+	p.gate, p.index = g, g.reserved
+	p.order = &classification{index: p.index, outdated: true}
 	g.reserved++
 	g.tracker.add(p.order, p.classify())
 	g.places[p.index] = p
@@ -104,6 +126,7 @@ func (g *Gate) Resume() {
 // rejoin gives p its place back. In the last place, it would wait for calls that a serial framework
 // starts only after it.
 func (g *Gate) rejoin(p *Place) {
+	p.order.outdated = true
 	g.tracker.insert(p.order, p.classify())
 	g.places[p.index] = p
 	g.requeue()

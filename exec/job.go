@@ -21,6 +21,17 @@ import (
 //
 // If a method other than Approve and Run panics or returns an error, the lane fails: no other body starts, the bodies
 // that run are cancelled, and no result is committed any more.
+//
+// A Job can also have these methods, as the calls of package tool do:
+//
+//	Tool() string         names its tool, for Group, a Request and errors
+//	Arguments() []byte    returns its arguments, for a Request
+//	Lookup(outdated bool) func(context.Context)
+//
+// Lookup is for a classification with a slow part, such as a query. It returns a function that does
+// this work and keeps the answer for Classify. It returns nil if there is no such work, or if it has
+// an answer that is not outdated. The functions of several jobs can run at the same time, and must
+// return when their context is done.
 type Job interface {
 	// Classify returns how the call may overlap others. The lane keeps the claims: if they change, return a new slice.
 	// If the answer depends on what other calls change, see "Claims that depend on earlier calls"
@@ -37,8 +48,7 @@ type Job interface {
 	// is done.
 	Approve(ctx context.Context) bool
 
-	// Run runs the body. It must return when ctx is done. See [GracePeriod] for bodies that do not. Bodies share goroutines, so
-	// a body that calls [runtime.LockOSThread] must undo that before it returns.
+	// Run runs the body. It must return when ctx is done. See [GracePeriod] for bodies that do not.
 	Run(ctx context.Context) Outcome
 
 	// Settled records the outcome. The ctx of Settled and Commit is never cancelled.

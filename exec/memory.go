@@ -151,13 +151,9 @@ func (l *memoryLease) Lost() <-chan struct{} { return nil }
 // uncovered returns an error if the claims of a call do not cover those of a call that its body makes. An exclusive call
 // is always covered: it runs alone among the calls of the body.
 func uncovered(holder Request, c plan.Call) error {
-	if c.Exclusive() {
+	claim, lacks := missingClaim(holder.Call, c)
+	if !lacks || c.Exclusive() {
 		return nil
 	}
-	for _, claim := range c.Claims {
-		if !holder.Call.Covers(claim) {
-			return fmt.Errorf("%w: %v is not among the claims of %v, whose body made the call", ErrUncovered, claim, holder.By)
-		}
-	}
-	return nil
+	return fmt.Errorf("%w: %v is not among the claims of %v, whose body made the call", ErrUncovered, claim, holder.By)
 }

@@ -30,6 +30,8 @@ type options struct {
 
 // Limit sets how many bodies may run at the same time. Calls that wait for an approval or for claims do not count. With 1,
 // calls run one after another in their order, whatever [Admit] says.
+//
+// A body that makes calls counts as one. Its calls have the limit of their own lane.
 func Limit(n int) Option {
 	return func(o *options) error {
 		if n < 1 {
@@ -69,12 +71,16 @@ func GracePeriod(d time.Duration) Option {
 //
 // A lane that is made in the body of a call needs no In: it is in the Domain of that call, and its calls may only claim
 // what the call holds.
+//
+// With another domain, as for a sub-agent with resources of its own, the calls queue there and are
+// not kept apart from those in the first domain. Below a call that holds claims, only a gate with a
+// domain of [NewDomain] may do that. As with two locks, always nest two domains in the same order.
 func In(d Domain) Option {
 	return func(o *options) error {
 		if d == nil {
 			return fmt.Errorf("%w: In needs a domain", ErrOption)
 		}
-		o.domain, o.root = d, d
+		o.root = d
 		return nil
 	}
 }
@@ -98,8 +104,11 @@ func Shared(permits *semaphore.Weighted) Option {
 //	searches := exec.Group(semaphore.NewWeighted(3), "web_search", "news_search")
 //
 // A call that waits for its group takes no place in the [Limit] from other calls, so they can keep
-// passing it while both the group and the limit are full. As with [Shared], a body that makes calls
-// gives its permit back, so a group cannot limit sub-agents.
+// passing it while both the group and the limit are full.
+//
+// A body that makes calls keeps its permit, so a group bounds sub-agents. Its calls in the same
+// group can borrow that permit, one at a time. Give sub-agents one group without other tools: if
+// groups wait for each other in a cycle, a sub-agent gives its permit back and stops counting.
 //
 // A tool can be in one group. A [Job] names its tool with a method Tool() string, as the calls of
 // package tool do.
@@ -124,7 +133,7 @@ func Group(permits *semaphore.Weighted, tools ...string) Option {
 // Patience sets how long a call at a [Gate] waits for an earlier one that has neither entered nor
 // been skipped, while no other call runs. The default is 10 seconds. After that, the calls that
 // conflict with the absent one get [ErrAbsent], until the next [Gate.Reserve] gives up its place.
-// A lane has no absent calls.
+// If it comes even later, it gets [ErrOvertaken]. A lane has no absent calls.
 func Patience(d time.Duration) Option {
 	return func(o *options) error {
 		if d <= 0 {

@@ -9,9 +9,9 @@ import (
 )
 
 // A body runs with up to three permits: one of its [Group], a place in the [Limit] of its lane or
-// gate, and a [Shared] one. One rule keeps them free of deadlocks: no call holds a permit while it
-// waits for the turn, the approval or the claims of a call. So a call takes its permits last, and
-// a body that makes calls gives them back first.
+// gate, and a [Shared] one. A call takes them last, so it holds none while it waits for its turn,
+// its approval or its claims. A body that makes calls gives the shared permit back, which each of
+// them needs. It keeps the other two, unless that would be a deadlock: see deadlock.go.
 
 // A limiter hands out permits to the calls of a lane or a gate.
 type limiter struct {
@@ -20,16 +20,19 @@ type limiter struct {
 	mu sync.Mutex
 	// lines has the calls that wait, by group. Only the first of a line waits at a semaphore: if
 	// all did, the scheduler would decide their order.
-	lines map[*semaphore.Weighted][]*permits
+	lines map[groupSource][]*permits
 }
 
 // The permits of one call.
 type permits struct {
-	limiter       *limiter
-	group, shared *semaphore.Weighted // nil: no such limit
+	limiter *limiter
+	group   groupPermit
+	shared  *semaphore.Weighted // nil: no such limit
 
 	// The lock of the limiter guards these.
-	held  bool
+	hasGroup, hasPlace, hasShared bool
+
+	loan  *loan         // has the group's permit, from the first call that the body makes
 	first chan struct{} // is closed when the call is the first of its line; nil: it is in no line
 }
 
@@ -38,18 +41,45 @@ func (p *permits) take() bool {
 	l := p.limiter
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	line := l.lines[p.group]
-	if p.held = p.held || len(line) == 0 && tryAcquire(p.group, l.places, p.shared); p.held {
+	line := l.lines[p.group.groupSource]
+	if !p.hasPlace && len(line) == 0 {
+		p.setHeld(p.tryAcquire())
+	}
+	if p.hasPlace {
 		return true
 	}
 	if l.lines == nil {
-		l.lines = map[*semaphore.Weighted][]*permits{}
+		l.lines = map[groupSource][]*permits{}
 	}
-	l.lines[p.group] = append(line, p)
-	if p.first = make(chan struct{}); len(line) == 0 {
+	l.lines[p.group.groupSource] = append(line, p)
+	p.first = make(chan struct{})
+	if len(line) == 0 {
 		close(p.first)
 	}
 	return false
+}
+
+func (p *permits) setHeld(held bool) {
+	p.hasPlace = held
+	p.hasGroup = held && p.group.semaphore != nil
+	p.hasShared = held && p.shared != nil
+}
+
+// tryAcquire takes all permits or none.
+func (p *permits) tryAcquire() bool {
+	if !p.group.tryAcquire() {
+		return false
+	}
+	if !p.limiter.places.TryAcquire(1) {
+		p.group.release()
+		return false
+	}
+	if p.shared != nil && !p.shared.TryAcquire(1) {
+		p.limiter.places.Release(1)
+		p.group.release()
+		return false
+	}
+	return true
 }
 
 // wait takes all permits after take has failed. It fails only if ctx is done.
@@ -58,48 +88,110 @@ func (p *permits) wait(ctx context.Context) error {
 	case <-p.first:
 	case <-ctx.Done():
 	}
-	held := p.acquire(ctx)
+	err := p.acquire(ctx)
 	p.limiter.mu.Lock()
 	defer p.limiter.mu.Unlock()
 	p.leaveLine()
-	if p.held = held; !held {
+	if err != nil {
 		return context.Cause(ctx)
 	}
+	p.setHeld(true)
 	return nil
 }
 
-func (p *permits) acquire(ctx context.Context) bool {
-	// A place is of use to other tools, and the permit of a group to other lanes. So the call
-	// holds neither while it waits for the other.
-	for a, b := p.group, p.limiter.places; ; a, b = b, a {
-		if ctx.Err() != nil || a != nil && a.Acquire(ctx, 1) != nil {
-			return false
-		}
-		if tryAcquire(b) {
-			break
-		}
-		release(a)
+func (p *permits) acquire(ctx context.Context) error {
+	err := p.acquireGroupAndPlace(ctx)
+	if err != nil || p.shared == nil {
+		return err
 	}
-	// Every call needs a shared permit, so none could use these two sooner. Only calls that can
+	// Every call needs a shared permit, so none could use the other two sooner. Only calls that can
 	// run have shared permits, so this wait ends.
-	if p.shared != nil && p.shared.Acquire(ctx, 1) != nil {
-		release(p.limiter.places, p.group)
-		return false
+	err = p.shared.Acquire(ctx, 1)
+	if err != nil {
+		p.limiter.places.Release(1)
+		p.group.release()
 	}
-	return true
+	return err
 }
 
-// giveBack releases the permits if the call has them. It must not be called during wait.
-func (p *permits) giveBack() {
-	if p.limiter == nil {
-		return
+// acquireGroupAndPlace holds neither of the two while it waits for the other: a place is of use to
+// other tools, and the permit of a group to other lanes.
+func (p *permits) acquireGroupAndPlace(ctx context.Context) error {
+	places := p.limiter.places
+	for ctx.Err() == nil {
+		if err := p.group.acquire(ctx); err != nil {
+			return err
+		}
+		if places.TryAcquire(1) {
+			return nil
+		}
+		p.group.release()
+
+		if err := places.Acquire(ctx, 1); err != nil {
+			return err
+		}
+		if p.group.tryAcquire() {
+			return nil
+		}
+		places.Release(1)
 	}
+	return ctx.Err()
+}
+
+// lend is called when the body makes calls. It does not get the shared permit again, because its
+// context cannot tell when it stops making calls.
+func (p *permits) lend() {
+	p.limiter.mu.Lock()
+	defer p.limiter.mu.Unlock()
+	p.releaseShared()
+	if p.hasGroup {
+		p.hasGroup = false
+		p.loan = newLoan(&p.group)
+	}
+}
+
+// giveBack releases the permits that the call has. It must not be called during wait.
+func (p *permits) giveBack() {
 	p.limiter.mu.Lock()
 	defer p.limiter.mu.Unlock()
 	p.leaveLine()
-	if p.held {
-		p.held = false
-		release(p.shared, p.limiter.places, p.group)
+	p.releaseShared()
+	p.releasePlace()
+	if p.hasGroup {
+		p.hasGroup = false
+		p.group.release()
+	}
+	if p.loan != nil {
+		p.loan.end()
+	}
+}
+
+// giveBackPlace releases the place of a body that goes on.
+func (p *permits) giveBackPlace() {
+	p.limiter.mu.Lock()
+	defer p.limiter.mu.Unlock()
+	p.releasePlace()
+}
+
+func (p *permits) keepsPlace() bool {
+	p.limiter.mu.Lock()
+	defer p.limiter.mu.Unlock()
+	return p.hasPlace
+}
+
+// The methods below are called with the lock of the limiter held.
+
+func (p *permits) releaseShared() {
+	if p.hasShared {
+		p.hasShared = false
+		p.shared.Release(1)
+	}
+}
+
+func (p *permits) releasePlace() {
+	if p.hasPlace {
+		p.hasPlace = false
+		p.limiter.places.Release(1)
 	}
 }
 
@@ -108,30 +200,15 @@ func (p *permits) leaveLine() {
 		return
 	}
 	p.first = nil
-	line := p.limiter.lines[p.group]
-	if i := slices.Index(line, p); i > 0 {
-		line = slices.Delete(line, i, i+1)
-	} else if line = line[1:]; len(line) > 0 {
-		close(line[0].first)
-	}
-	p.limiter.lines[p.group] = line
-}
-
-// tryAcquire takes a permit of every semaphore that is not nil, or none.
-func tryAcquire(all ...*semaphore.Weighted) bool {
-	for i, s := range all {
-		if s != nil && !s.TryAcquire(1) {
-			release(all[:i]...)
-			return false
-		}
-	}
-	return true
-}
-
-func release(all ...*semaphore.Weighted) {
-	for _, s := range all {
-		if s != nil {
-			s.Release(1)
-		}
+	lines, group := p.limiter.lines, p.group.groupSource
+	line := lines[group]
+	switch i := slices.Index(line, p); {
+	case len(line) == 1:
+		delete(lines, group)
+	case i == 0:
+		lines[group] = line[1:]
+		close(line[1].first)
+	default:
+		lines[group] = slices.Delete(line, i, i+1)
 	}
 }

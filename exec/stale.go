@@ -13,8 +13,11 @@ import (
 type classification struct {
 	index  int // the place of the call in the order
 	class  plan.Call
-	asOf   int                          // how many writers had settled when it was made
-	writes *plan.Entry[*classification] // in the queue of the tracker, or nil
+	asOf   int                            // how many writers had settled when it was made
+	writes *plan.Entry[*classification]   // in the queue of the tracker, or nil
+	probes []*plan.Entry[*classification] // in the same queue
+
+	outdated bool // its look-up must be repeated
 }
 
 // A tracker knows which classifications can be out of date (E15).
@@ -29,6 +32,9 @@ type tracker struct {
 	// queue has the writes of all calls, and a probe for each claim, which waits for its writers.
 	// It is nil until a call passes another one, which in most messages none does.
 	queue *plan.Queue[*classification]
+
+	watched   map[*classification]bool // see watch
+	recorders map[*[]plan.Call]bool    // see recordWrites
 }
 
 // add notes the first classification of a call, which is the last one in the order.
@@ -72,10 +78,12 @@ func sameClaims(a, b []plan.Claim) bool {
 
 // settle notes that a call has ended.
 func (t *tracker) settle(c *classification) {
+	t.forget(c)
 	if !isWriter(c.class) {
 		return
 	}
 	t.settled++
+	t.outdate(c)
 	if t.queue == nil {
 		return
 	}
@@ -84,6 +92,23 @@ func (t *tracker) settle(c *classification) {
 			t.queue.Remove(e)
 			t.mark(e.Value)
 		}
+	}
+}
+
+// forget stops tracking whether the classification of a call is out of date.
+func (t *tracker) forget(c *classification) {
+	delete(t.watched, c)
+	if t.queue != nil {
+		for _, probe := range c.probes {
+			t.queue.Remove(probe)
+		}
+	}
+	c.probes = nil
+	switch at, found := t.findStale(c); {
+	case found && at == 0: // the usual case, in constant time
+		t.stale = t.stale[1:]
+	case found:
+		t.stale = slices.Delete(t.stale, at, at+1)
 	}
 }
 
@@ -111,31 +136,50 @@ func (t *tracker) next(i int, unsettled iter.Seq[*classification]) (index int, o
 }
 
 func (t *tracker) mark(c *classification) {
-	at, found := slices.BinarySearchFunc(t.stale, c, func(a, b *classification) int { return a.index - b.index })
+	at, found := t.findStale(c)
 	if !found {
 		t.stale = slices.Insert(t.stale, at, c)
 	}
 }
 
+func (t *tracker) findStale(c *classification) (at int, found bool) {
+	return slices.BinarySearchFunc(t.stale, c, func(a, b *classification) int { return a.index - b.index })
+}
+
 func (t *tracker) enqueue(c *classification) {
-	probe := func(claims ...plan.Claim) {
-		if e := t.queue.Add(plan.Call{ConcurrencySafe: true, Claims: claims}, c); !e.Waits() {
-			t.queue.Remove(e)
-		}
-	}
-	probe() // waits for exclusive calls only
-	writes := plan.Call{ConcurrencySafe: !c.class.Exclusive()}
-	if writes.ConcurrencySafe {
+	c.probes, c.writes = nil, nil
+	t.probe(c) // waits for exclusive calls only
+	if !c.class.Exclusive() {
 		for _, claim := range c.class.Claims {
-			probe(plan.Claim{Key: claim.Key, Access: plan.Read, Tree: claim.Tree})
-			if claim.Access != plan.Read {
-				writes.Claims = append(writes.Claims, claim)
-			}
+			t.probe(c, plan.Claim{Key: claim.Key, Access: plan.Read, Tree: claim.Tree})
 		}
 	}
-	if c.writes = nil; isWriter(writes) {
-		c.writes = t.queue.Add(writes, c)
+	if isWriter(c.class) {
+		c.writes = t.queue.Add(writesOf(c.class), c)
 	}
+}
+
+func (t *tracker) probe(c *classification, claims ...plan.Claim) {
+	e := t.queue.Add(plan.Call{ConcurrencySafe: true, Claims: claims}, c)
+	if !e.Waits() {
+		t.queue.Remove(e)
+		return
+	}
+	c.probes = append(c.probes, e)
+}
+
+// writesOf returns a classification without its reads.
+func writesOf(c plan.Call) plan.Call {
+	if c.Exclusive() {
+		return plan.Call{}
+	}
+	writes := plan.Free()
+	for _, claim := range c.Claims {
+		if claim.Access != plan.Read {
+			writes.Claims = append(writes.Claims, claim)
+		}
+	}
+	return writes
 }
 
 func isWriter(c plan.Call) bool {
@@ -153,10 +197,8 @@ func outgrown(held, now plan.Call) error {
 	if sameClaims(held.Claims, now.Claims) { // spares comparing all pairs
 		return nil
 	}
-	for _, claim := range now.Claims {
-		if !held.Covers(claim) {
-			return fmt.Errorf("%w: the call needs %v now", ErrChanged, claim)
-		}
+	if claim, lacks := missingClaim(held, now); lacks {
+		return fmt.Errorf("%w: the call needs %v now", ErrChanged, claim)
 	}
 	return nil
 }

@@ -1,0 +1,94 @@
+package exec
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/keywave-go/keywave/plan"
+)
+
+// Tenant divides the domain of [In] among tenants that share no resources. Calls of different
+// tenants never conflict: equal keys are different resources, and an exclusive call runs alone
+// within its tenant only. [Group] and [Shared] still count the calls of all tenants. It works with
+// every [Domain], and nothing is kept for a tenant without calls.
+//
+// The function returns the name of the tenant, and must be quick. A lane calls it once, and a gate
+// for each [Place.Enter]. After an error or an empty name, nothing runs.
+//
+// Give the option to all lanes and gates that use the tenants' resources; calls that a body makes
+// inherit it. A call without a tenant is kept apart from theirs only if it is exclusive.
+func Tenant(name func(context.Context) (string, error)) Option {
+	return func(o *options) error {
+		if name == nil {
+			return fmt.Errorf("%w: Tenant needs a function", ErrOption)
+		}
+		o.tenantOf = name
+		return nil
+	}
+}
+
+// A tenant is the key below which a domain sees all keys of a tenant. Processes of different
+// releases share domains, so its spelling must not change.
+type tenant string
+
+func (s *scope) resolveTenant(ctx context.Context) error {
+	if s.tenantOf == nil {
+		return nil
+	}
+	if s.domain == nil {
+		return fmt.Errorf("%w: Tenant needs a domain: add In", ErrOption)
+	}
+	name, err := s.tenantOf(withoutChecks(ctx))
+	if err != nil {
+		return fmt.Errorf("tenant: %w", err)
+	}
+	if name == "" {
+		return errors.New("tenant: the name is empty")
+	}
+	s.tenant = tenant("tenant:" + url.PathEscape(name))
+	if s.owner == nil {
+		return nil
+	}
+	if outer := s.owner.scope.tenant; outer != "" && outer != s.tenant {
+		return fmt.Errorf("%w: a call of %s makes calls for %s", ErrUncovered, outer, s.tenant)
+	}
+	return nil
+}
+
+// confine returns the classification that keeps a call apart within the tenant only. A nested call
+// queues only with the other calls of a body that holds claims.
+func (t tenant) confine(c plan.Call, nested bool) plan.Call {
+	switch {
+	case t == "":
+		return c
+	case !c.Exclusive() && len(c.Claims) > 0:
+		c.Claims = slices.Clone(c.Claims)
+		for i, claim := range c.Claims {
+			c.Claims[i].Key = string(t) + "/" + claim.Key
+		}
+		return c
+	case nested || c.MakesCalls:
+		return c
+	case c.Exclusive():
+		return plan.WritesTree(string(t))
+	}
+	return plan.Reads(string(t)) // a free call conflicts with exclusive ones
+}
+
+// declared undoes confine for the claims in a Block.
+func (t tenant) declared(b Block) Block {
+	if t == "" {
+		return b
+	}
+	if b.Mine.Key == string(t) || b.Other.Key == string(t) {
+		b.Mine, b.Other = plan.Claim{}, plan.Claim{}
+		return b
+	}
+	b.Mine.Key = strings.TrimPrefix(b.Mine.Key, string(t)+"/")
+	b.Other.Key = strings.TrimPrefix(b.Other.Key, string(t)+"/")
+	return b
+}
