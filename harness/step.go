@@ -134,7 +134,7 @@ func (s *step) place(c *tool.Invocation) string {
 
 // wait describes what the call at a place waits for.
 func wait(at string, w exec.Wait) *session.Wait {
-	out := &session.Wait{Text: w.String()}
+	out := &session.Wait{Text: w.String(), Permit: w.For == exec.WaitPermit}
 	switch w.For {
 	case exec.WaitCall:
 		out.Call = at[:strings.LastIndexByte(at, '.')+1] + strconv.Itoa(w.Call.Call+1)

@@ -88,6 +88,9 @@ type Wait struct {
 	Call string `json:"call,omitempty"` // Event.At of the call that this one waits for, if it belongs to this session
 	Key  string `json:"key,omitempty"`  // the resource key that both calls use
 
+	// Permit says that the call only waits until fewer calls run.
+	Permit bool `json:"permit,omitempty"`
+
 	// Process is the other process on this machine that the call waits for, or 0.
 	Process int `json:"process,omitempty"`
 }
