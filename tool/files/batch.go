@@ -23,6 +23,7 @@ type findings struct {
 	matches        []match
 	files, skipped int
 	notes          []string
+	ignored        ignoredPaths // by the walk, so only in the findings of all files
 }
 
 func (f *findings) full() bool { return len(f.matches) > maxMatches }
@@ -77,7 +78,7 @@ func (w *workspace) searchFiles(ctx context.Context, in *grepArgs, p *search.Pat
 	for range min(runtime.GOMAXPROCS(0), maxWorkers) {
 		workers.Go(func() { (&worker{pattern: p, beyondASCII: beyondASCII}).run(ctx, d.work) })
 	}
-	err := in.selection.walk(ctx, in.at, walker{w, in.Ignored, d.visit, d.unread})
+	err := in.selection.walk(ctx, in.at, walker{w, in.Ignored, d.visit, d.unread, d.all.ignored.add})
 	d.deal()
 	if err != nil && !errors.Is(err, errEnough) {
 		return findings{}, err

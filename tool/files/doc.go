@@ -58,7 +58,15 @@
 // another program, such as *.txt,*.md.
 //
 // Expressions are those of package regexp. Unlike in ripgrep, \w, \d, \s and \b know only ASCII.
-// Hidden files are searched, and of the ignore files only each .gitignore within the root counts.
+// Hidden files are searched.
+//
+// Searches skip what git ignores, and an empty result names what was skipped. The rules are those of
+// the nearest repository: each .gitignore from its top down, .git/info/exclude and the user's
+// core.excludesFile. Tracked files are never skipped. Letter case always counts. Outside of a
+// repository, or if that ignores the root itself, each .gitignore within the root counts.
+//
+// To find the tracked files and the exclude files, a search runs git. Without git, the rules also
+// apply to tracked files. Ignore files outside of the root are read, but neither shown nor claimed.
 //
 // # Limits
 //
@@ -71,7 +79,7 @@
 //     of up to 1 MiB, and uses up to 16 cores.
 //   - list and glob return 1,000 names. A glob has at most 1,000 bytes, and its braces give at most
 //     1,024 combinations.
-//   - A .gitignore of more than 1 MiB is not followed.
+//   - An ignore file of more than 1 MiB is not followed, nor is a line of more than 4 KiB.
 //
 // # Several machines
 //

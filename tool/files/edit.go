@@ -7,7 +7,6 @@ import (
 	"iter"
 	"slices"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"github.com/keywave-go/keywave/tool/internal/charset"
@@ -155,32 +154,4 @@ func (r replacement) withEnds(found string, ends charset.Ends) string {
 		slices.Reverse(now)
 	}
 	return strings.Join(now, "")
-}
-
-// nearMiss says why a text does not have a part, if white space is the only reason.
-func nearMiss(text, part string) string {
-	if charset.OnlyCR(text) && strings.Contains(part, "\n") {
-		return `: its lines end with CR alone, so write \r for them`
-	}
-	squeeze := func(s string) string {
-		return strings.Map(func(r rune) rune {
-			if r != '\n' && unicode.IsSpace(r) {
-				return -1
-			}
-			return r
-		}, s)
-	}
-	before, _, found := strings.Cut(squeeze(text), squeeze(part))
-	if !found || strings.TrimSpace(part) == "" {
-		return ""
-	}
-	first, wanted := strings.Count(before, "\n"), strings.SplitAfter(charset.ToLF(part), "\n")
-	i := -first
-	for line := range strings.Lines(charset.ToLF(text)) {
-		if i == 0 && !strings.Contains(line, wanted[0]) || i > 0 && i < len(wanted) && !strings.HasPrefix(line, wanted[i]) {
-			return fmt.Sprintf(": line %d differs only in white space, it is %.400q", first+i+1, charset.Mark(strings.TrimSuffix(line, "\n")))
-		}
-		i++
-	}
-	return ""
 }

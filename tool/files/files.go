@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,6 +42,7 @@ const (
 	maxProgram = 8 << 20  // bytes that read returns to a program
 	maxPattern = 1 << 20  // bytes of a regular expression
 	maxIgnore  = 1 << 20  // bytes of an ignore file
+	maxRule    = 4 << 10  // bytes of a line in it
 
 	maxGlob         = 1000 // bytes of a glob
 	maxAlternatives = 1024 // patterns that its braces stand for
@@ -57,6 +59,7 @@ type workspace struct {
 	root     *keys.Root
 	allowGit bool
 	seen     sync.Map // from the key of a file to the version that was last read or written here
+	excludes sync.Map // from the top of a repository to the paths of its exclude files
 }
 
 // New returns the tools for a directory. They need the root until their last call has ended. Give each agent tools of its
@@ -81,6 +84,9 @@ func NewWorkspace(root *keys.Root, opts ...Option) *Workspace {
 // Tools returns the tools, as [New] does.
 func (ws *Workspace) Tools() ([]*tool.Tool, error) {
 	w := &ws.w
+	if base, err := w.root.Follow("."); err == nil && base.Rel != "." {
+		return nil, errors.New("the file tools need a root from keys.OpenRoot, not one from Root.At")
+	}
 	var tools []*tool.Tool
 	var errs error
 	add := func(t *tool.Tool, err error) { tools, errs = append(tools, t), errors.Join(errs, err) }
@@ -131,8 +137,25 @@ func (w *workspace) find(at *place, path string, access plan.Access) (plan.Call,
 	if at.err == nil && access == plan.Write {
 		return w.changes(at.Path)
 	}
+	if access == plan.Write && w.staysOutside(path, at.err) {
+		return plan.Writes(outsideKey(path)), nil
+	}
 	return plan.Call{ConcurrencySafe: true, Claims: at.Claims(access)}, at.err
 }
+
+// staysOutside reports whether a path has failed because it is spelled as one outside of the root.
+// Unlike with a link that leads out, no safe call can change that, so the call need not run alone.
+// If it did, its failure would skip all later changes of the message.
+func (w *workspace) staysOutside(path string, err error) bool {
+	if filepath.IsAbs(path) {
+		path, _ = filepath.Rel(w.root.Name(), path) // empty for another drive
+	}
+	return errors.Is(err, keys.ErrOutside) && !filepath.IsLocal(path)
+}
+
+// outsideKey returns a key that no file has. A call that writes it still counts as a change, so its
+// failure skips a later command that may need the file.
+func outsideKey(path string) string { return "outside/" + strings.TrimLeft(path, "/") }
 
 // changes classifies a call that creates, replaces or moves what is at the paths. With a file that
 // has several hard links it runs alone: a result says how many there are, and their paths are not

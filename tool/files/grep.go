@@ -64,6 +64,9 @@ func (w *workspace) grep(ctx context.Context, in *grepArgs) (v grepValue, err er
 		Path: in.at.Rel, Matches: append([]match{}, all.matches[:min(len(all.matches), maxMatches)]...),
 		More: all.full(), Skipped: all.skipped, Notes: all.notes,
 	}
+	if len(v.Matches) == 0 {
+		v.Notes = append(v.Notes, all.ignored.notes()...)
+	}
 	noFile := all.files == 0 && in.Glob != ""
 	if noFile {
 		v.Notes = append(v.Notes, "the glob selects no file")

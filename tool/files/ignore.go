@@ -30,6 +30,9 @@ func (w *workspace) searches(at *place, path string, ignored bool) (plan.Call, e
 	for key := at.Key; key != root.Key; {
 		key = key[:strings.LastIndexByte(key, '/')]
 		c.Claims = append(c.Claims, plan.Claim{Key: key + "/" + ignoreFile, Access: plan.Read, Tree: true})
+		if w.allowGit { // otherwise, only exclusive calls change a repository
+			c.Claims = append(c.Claims, plan.Claim{Key: key + "/.git", Access: plan.Read, Tree: true})
+		}
 	}
 	return c, nil
 }
@@ -37,6 +40,7 @@ func (w *workspace) searches(at *place, path string, ignored bool) (plan.Call, e
 // A rule is a line of an ignore file.
 type rule struct {
 	dir      string // of the file
+	toRoot   string // if the file is above the root, dir is "." and this is the way down, such as "web/"
 	pattern  string // for paths below dir
 	literal  string // a part of every name that matches, which is quicker to test
 	keep     bool   // the line starts with "!"
@@ -49,7 +53,7 @@ func isIgnored(rules []rule, rel string, isDir bool) bool {
 	name := path.Base(rel)
 	for _, r := range slices.Backward(rules) {
 		if (isDir || !r.dirsOnly) && strings.Contains(name, r.literal) &&
-			doublestar.MatchUnvalidated(r.pattern, below(r.dir, rel)) {
+			doublestar.MatchUnvalidated(r.pattern, r.toRoot+below(r.dir, rel)) {
 			return !r.keep
 		}
 	}
@@ -74,7 +78,7 @@ func parseIgnore(dir, text string) []rule {
 				line += " "
 			}
 		}
-		if line == "" || line[0] == '#' {
+		if line == "" || line[0] == '#' || len(line) > maxRule {
 			continue
 		}
 		r := rule{dir: dir}
@@ -87,8 +91,9 @@ func parseIgnore(dir, text string) []rule {
 		if strings.HasSuffix(line, "/**") { // what is in the directory, not the directory
 			line += "/*"
 		}
-		r.pattern, r.literal = noBraces.Replace(line), literalOf(line)
-		if line != "**/" && doublestar.ValidatePattern(r.pattern) {
+		pattern, ok := toGlob(line)
+		r.pattern, r.literal = pattern, literalOf(line)
+		if ok && line != "**/" && doublestar.ValidatePattern(r.pattern) {
 			rules = append(rules, r)
 		}
 	}
@@ -105,9 +110,6 @@ func literalOf(pattern string) string {
 	}
 	return slices.MaxFunc(wildcards.Split(path.Base(pattern), -1), func(a, b string) int { return len(a) - len(b) })
 }
-
-// noBraces escapes braces, which mean nothing in an ignore file.
-var noBraces = strings.NewReplacer(`\\`, `\\`, `\{`, `\{`, `\}`, `\}`, "{", `\{`, "}", `\}`)
 
 // withRules returns rules with those of a directory. Like git, it does not follow a link.
 func (w *workspace) withRules(ctx context.Context, rules []rule, dir string) []rule {

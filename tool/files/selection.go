@@ -132,6 +132,7 @@ func (s selection) walk(ctx context.Context, at place, w walker) error {
 	}
 	if s.pattern != "" {
 		w.visit = s.filter(p.Rel, w.visit)
+		w.ignored = s.filterIgnored(p.Rel, w.ignored)
 	}
 	if err := w.run(ctx, p.Rel); err != nil {
 		return fail(p.Rel, err)
@@ -155,6 +156,21 @@ func (s selection) filter(base string, visit func(node) error) func(node) error 
 			return fs.SkipDir
 		}
 		return nil
+	}
+}
+
+// filterIgnored passes on the ignored paths that would have been selected or entered.
+func (s selection) filterIgnored(base string, ignored func(node)) func(node) {
+	return func(n node) {
+		selected := false
+		probe := s.filter(base, func(node) error {
+			selected = true
+			return nil
+		})
+		err := probe(n)
+		if selected || n.mode.IsDir() && err != fs.SkipDir {
+			ignored(n)
+		}
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/keywave-go/keywave/tool/internal/git"
 )
 
 // A node is a file, a directory or a link that a walk has found.
@@ -19,14 +21,15 @@ type node struct {
 // before their entries, which are sorted by name. It does not follow links.
 type walker struct {
 	*workspace
-	all    bool             // also what is ignored
-	visit  func(node) error // [fs.SkipDir] leaves out what is below
-	unread func(rel string, err error)
+	all     bool             // also what is ignored
+	visit   func(node) error // [fs.SkipDir] leaves out what is below
+	unread  func(rel string, err error)
+	ignored func(node) // is called for what a rule leaves out
 }
 
 // walk visits all that can be read at and below a path, including what is ignored.
 func (w *workspace) walk(ctx context.Context, rel string, visit func(rel string, mode fs.FileMode) error) error {
-	return walker{w, true, func(n node) error { return visit(n.rel, n.mode) }, func(string, error) {}}.run(ctx, rel)
+	return walker{w, true, func(n node) error { return visit(n.rel, n.mode) }, func(string, error) {}, nil}.run(ctx, rel)
 }
 
 func (w walker) run(ctx context.Context, rel string) error {
@@ -43,18 +46,30 @@ func (w walker) run(ctx context.Context, rel string) error {
 	if !info.IsDir() {
 		return w.visit(start)
 	}
-	var rules []rule
-	if !w.all && rel != "." {
-		dir := "."
-		for name := range strings.SplitSeq(rel, "/") {
-			rules = w.withRules(ctx, rules, dir)
-			dir = path.Join(dir, name)
-		}
+	var ignore ignorer
+	if !w.all {
+		ignore = w.ignorerAt(ctx, rel)
 	}
-	return w.enter(ctx, start, rules)
+	return w.enter(ctx, start, ignore)
 }
 
-func (w walker) enter(ctx context.Context, n node, rules []rule) error {
+// ignorerIn returns the ignorer for the entries of a directory. In a nested repository, the rules of
+// the outer one end.
+func (w walker) ignorerIn(ctx context.Context, dir string, entries []fs.DirEntry, outer ignorer) ignorer {
+	has := func(name string) bool {
+		return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.EqualFold(e.Name(), name) })
+	}
+	ignore := outer
+	if has(".git") && git.IsTop(w.absolute(dir)) {
+		ignore = w.ignorerAt(ctx, dir)
+	}
+	if has(ignoreFile) {
+		ignore.rules = w.withRules(ctx, ignore.rules, dir)
+	}
+	return ignore
+}
+
+func (w walker) enter(ctx context.Context, n node, ignore ignorer) error {
 	var entries []fs.DirEntry
 	dir, err := n.in.sub(path.Base(n.rel))
 	if err == nil {
@@ -66,13 +81,18 @@ func (w walker) enter(ctx context.Context, n node, rules []rule) error {
 		return nil
 	}
 	slices.SortFunc(entries, byName)
-	if !w.all && slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.EqualFold(e.Name(), ignoreFile) }) {
-		rules = w.withRules(ctx, rules, n.rel)
+	if !w.all {
+		ignore = w.ignorerIn(ctx, n.rel, entries, ignore)
 	}
 	prefix := strings.TrimPrefix(n.rel+"/", "./")
 	for _, e := range entries {
 		child := node{prefix + e.Name(), e.Type(), dir}
-		if !w.all && (e.Name() == ".git" || isIgnored(rules, child.rel, e.IsDir())) {
+		if !w.all && e.Name() == ".git" {
+			continue
+		}
+		skipped, inner := ignore.check(child.rel, e.IsDir())
+		if skipped {
+			w.ignored(child)
 			continue
 		}
 		err := ctx.Err()
@@ -80,7 +100,7 @@ func (w walker) enter(ctx context.Context, n node, rules []rule) error {
 			err = w.visit(child)
 		}
 		if err == nil && e.IsDir() {
-			err = w.enter(ctx, child, rules)
+			err = w.enter(ctx, child, inner)
 		}
 		if err != nil && err != fs.SkipDir {
 			return err
