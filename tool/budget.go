@@ -6,7 +6,8 @@ import (
 	"fmt"
 	"math"
 	"strings"
-	"unicode/utf8"
+
+	"github.com/keywave-go/keywave/tool/internal/clip"
 )
 
 // A Budget bounds how many bytes of results the model reads. Longer results are cut in their middle and say so. Zero means
@@ -186,19 +187,12 @@ func shortenContent(content []Block, size, most int, where string) []Block {
 // cutMiddle leaves out the middle of a text: its beginning says what it is, and its end often how it went. It returns how many
 // bytes are left.
 func cutMiddle(text string, room int) (cut string, left int) {
-	gap := func(n int) string { return fmt.Sprintf("\n[… %d bytes …]\n", n) }
-	room -= len(gap(len(text)))
+	room -= len(clip.Gap(len(text)))
 	if room < 50 {
 		return "", 0
 	}
 	head, tail := room-room/3, len(text)-room/3
-	for !utf8.RuneStart(text[head]) {
-		head--
-	}
-	for tail < len(text) && !utf8.RuneStart(text[tail]) {
-		tail++
-	}
-	return text[:head] + gap(tail-head) + text[tail:], len(text) - (tail - head)
+	return clip.Join(text[:head], tail-head, text[tail:])
 }
 
 func sizeOf(content []Block) (n int) {
