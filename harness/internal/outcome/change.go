@@ -25,7 +25,7 @@ type Change struct {
 
 // Compare returns the change from one content of a file to another.
 func Compare(path, before, after string) *Change {
-	diff, _ := udiff.ToUnified("", "", before, udiff.Lines(before, after), udiff.DefaultContextLines)
+	diff, _ := udiff.ToUnified("", "", before, lineEdits(before, after), udiff.DefaultContextLines)
 	diff = strings.TrimPrefix(diff, "--- \n+++ \n")
 	return &Change{
 		Path: path, Diff: strings.ReplaceAll(diff, "\r\n", "\n"),

@@ -6,12 +6,11 @@ package outcome
 import (
 	"encoding/json"
 	"fmt"
-	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/text"
 )
 
 // An Outcome is what people want to know of a call besides its times.
@@ -63,21 +62,26 @@ func ofCommand(c *session.Call) Outcome {
 	return Outcome{}
 }
 
-// colours matches the escape sequences with which programs colour and erase their output.
-var colours = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]")
+// LastLines is like the Lines of [Of], but also has those of a command that has succeeded. Its
+// exit code says little if it ends with a pipe.
+func LastLines(c *session.Call) []string {
+	if c.Name != "shell" {
+		return nil
+	}
+	if c.Result == nil || c.Result.IsError {
+		return ofCommand(c).Lines
+	}
+	var value struct{ Output string }
+	_ = json.Unmarshal(c.Result.Value, &value) // the log leaves out very large values
+	return lastLines(value.Output)
+}
 
 // lastLines returns the last lines of an output that are not empty, as a terminal leaves them.
-func lastLines(output string) (lines []string) {
-	for output != "" && len(lines) < maxLines {
-		start := strings.LastIndexByte(output, '\n')
-		line := strings.TrimRight(colours.ReplaceAllString(output[start+1:], ""), " \t\r")
-		line = line[strings.LastIndexByte(line, '\r')+1:] // a progress bar overwrites itself
-		if line != "" {
-			lines = append(lines, fmt.Sprintf("%.*s", maxLine, line))
-		}
-		output = output[:max(start, 0)]
+func lastLines(output string) []string {
+	lines := text.LastLines(output, maxLines)
+	for i, line := range lines {
+		lines[i] = fmt.Sprintf("%.*s", maxLine, line)
 	}
-	slices.Reverse(lines)
 	return lines
 }
 
