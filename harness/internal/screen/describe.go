@@ -7,14 +7,7 @@ import (
 	"github.com/keywave-go/keywave/harness/internal/command"
 	"github.com/keywave-go/keywave/harness/internal/outcome"
 	"github.com/keywave-go/keywave/harness/session"
-	"github.com/keywave-go/keywave/tool"
 )
-
-// Label returns the name of a call and its most telling argument.
-func Label(c tool.Call) string {
-	subject := strings.NewReplacer("\n", " ↵ ", "\t", " ").Replace(session.Subject(c))
-	return command.Line(strings.TrimSpace(c.Name + " " + subject))
-}
 
 // status describes how long a call has run, or that it has failed.
 func status(c *session.Call) string {
@@ -51,7 +44,7 @@ func failed(c *session.Call) bool {
 	return c.Result != nil && c.Result.IsError || outcome.Of(c).Exit != ""
 }
 
-// output returns the error of a call, and the last lines of a command that runs or has failed.
+// output returns the error of a call, and the last lines of a command.
 func output(c *session.Call) string {
 	if reason := failure(c); reason != "" {
 		return indent("error: "+reason) + lastLines(c)
@@ -60,7 +53,7 @@ func output(c *session.Call) string {
 }
 
 func lastLines(c *session.Call) (text string) {
-	for _, line := range outcome.Of(c).Lines {
+	for _, line := range outcome.LastLines(c) {
 		text += indent("│ " + line)
 	}
 	return text

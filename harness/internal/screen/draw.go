@@ -44,7 +44,8 @@ func Draw(out Output, v *session.View) {
 			if s.Message != nil && s.Message.Text() != "" {
 				fmt.Fprintln(out, "model:", text(s.Message.Content))
 			}
-			drawCalls(out, s, time.Time{}, details)
+			fmt.Fprint(out, heading(v, s))
+			drawCalls(out, v.Dir, s, time.Time{}, details)
 		}
 		switch {
 		case t.Ended.IsZero():
@@ -59,9 +60,26 @@ func Draw(out Output, v *session.View) {
 	}
 }
 
+// heading returns the line above the calls of a step, or "" if it has none. The number is that of
+// [session.Cut], by which notices name steps.
+func heading(v *session.View, step *session.Step) string {
+	number := 0
+	for _, t := range v.Turns {
+		for _, s := range t.Steps {
+			if s.Message != nil {
+				number++
+			}
+			if s == step && len(s.Calls) > 0 {
+				return fmt.Sprintf("step %d\n", number)
+			}
+		}
+	}
+	return ""
+}
+
 // DrawResults writes the calls of a step, each with its whole result.
 func DrawResults(out Output, s *session.Step) {
-	drawCalls(out, s, time.Time{}, func(c *session.Call) string {
+	drawCalls(out, "", s, time.Time{}, func(c *session.Call) string {
 		switch {
 		case c.Result == nil:
 			return ""
@@ -78,13 +96,15 @@ func text(blocks []tool.Block) string {
 
 // A row is a call in the drawing of a step.
 type row struct {
-	name string
-	call *session.Call
+	number string // with its indentation
+	call   *session.Call
 }
+
+func (r row) name(dir string) string { return r.number + " " + labelIn(dir, r.call.Call) }
 
 func rows(calls []*session.Call, indent string) (all []row) {
 	for i, c := range calls {
-		all = append(all, row{fmt.Sprintf("%s%d %s", indent, i+1, Label(c.Call)), c})
+		all = append(all, row{fmt.Sprint(indent, i+1), c})
 		all = append(all, rows(c.Calls, indent+"  ")...)
 	}
 	return all
@@ -93,8 +113,8 @@ func rows(calls []*session.Call, indent string) (all []row) {
 const minName, minBar = 24, 10 // columns
 
 // drawCalls draws the calls of a step until now, or until the last event if now is zero.
-// Under each call stand the lines that below returns.
-func drawCalls(out Output, s *session.Step, now time.Time, below func(*session.Call) string) {
+// Under each call stand the lines that below returns. Paths below dir are shown as relative.
+func drawCalls(out Output, dir string, s *session.Step, now time.Time, below func(*session.Call) string) {
 	all := rows(s.Calls, "  ")
 	if len(all) == 0 {
 		return
@@ -102,7 +122,7 @@ func drawCalls(out Output, s *session.Step, now time.Time, below func(*session.C
 	end := now
 	names, statuses, notes := 0, 0, 0
 	for _, r := range all {
-		names = max(names, widthOf(r.name))
+		names = max(names, widthOf(r.name(dir)))
 		statuses = max(statuses, widthOf(status(r.call)))
 		notes = max(notes, widthOf(status(r.call)+waited(r.call)))
 		for _, at := range []time.Time{r.call.Started, r.call.Settled, r.call.Committed} {
@@ -112,7 +132,8 @@ func drawCalls(out Output, s *session.Step, now time.Time, below func(*session.C
 		}
 	}
 	statuses = min(statuses, max(out.Width/2, minName)) // a report of progress can be long
-	names = min(names, max(out.Width/3, min(minName, out.Width-statuses), 1))
+	besideBar := out.Width - statuses - minBar - 2      // what ran matters more than a long bar
+	names = min(names, max(besideBar, min(minName, out.Width-statuses), 1))
 	narrow := names+minBar+notes+2 > out.Width // then a wait gets a line of its own
 	if narrow {
 		notes = statuses
@@ -123,12 +144,17 @@ func drawCalls(out Output, s *session.Step, now time.Time, below func(*session.C
 		if narrow && wait != "" {
 			wait = "\n   " + strings.TrimPrefix(wait, ",")
 		}
-		line := shortName(r.name, names)
+		name := r.name(dir)
+		line := shortName(name, names)
+		under := below(r.call)
+		if line != name && now.IsZero() { // while calls run, a long script would hide the other rows
+			under = wholeCommand(r.call.Call, out.Width) + under
+		}
 		line += strings.Repeat(" ", names-widthOf(line))
 		if scale.width >= minBar { // else name and outcome matter more
 			line += " " + scale.bar(r.call)
 		}
-		fmt.Fprint(out, line+status(r.call)+wait+"\n"+below(r.call))
+		fmt.Fprint(out, line+status(r.call)+wait+"\n"+under)
 	}
 }
 
@@ -190,7 +216,7 @@ func short(d time.Duration) string {
 }
 
 // fileKey is the key of a file in a text about claims.
-var fileKey = regexp.MustCompile(`file/\S*?([^/\s]+)(/\.\.\.)?([\s)]|$)`)
+var fileKey = regexp.MustCompile(`(\((?:read|write) )file/\S*?([^/\s]+)(/\.\.\.)?([\s)]|$)`)
 
 // shortKeys leaves only the name of each file in a text about claims.
-func shortKeys(text string) string { return fileKey.ReplaceAllString(text, "$1$3") }
+func shortKeys(text string) string { return fileKey.ReplaceAllString(text, "$1$2$4") }

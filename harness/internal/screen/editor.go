@@ -100,10 +100,9 @@ func (e *editor) draw(w io.Writer, columns, height int) {
 func layOut(text []rune, columns int) (rows []string) {
 	margin := "> "
 	for line := range strings.SplitSeq(command.Printable(string(text)), "\n") {
-		rest := []rune(strings.ReplaceAll(line, "\t", "    "))
-		for more := true; more; more = len(rest) > 0 {
-			n := fitting(rest, max(columns-3, 2))
-			rows, rest, margin = append(rows, margin+string(rest[:n])), rest[n:], "  "
+		for _, row := range breakLine(strings.ReplaceAll(line, "\t", "    "), max(columns-3, 2)) {
+			rows = append(rows, margin+row)
+			margin = "  "
 		}
 	}
 	return rows

@@ -65,10 +65,10 @@ func (p Printer) describe(v *session.View, e session.Event) string {
 	if call == nil {
 		return ""
 	}
-	name := e.At + " " + Label(call.Call)
+	name := e.At + " " + labelIn(v.Dir, call.Call)
 	switch e.Type {
 	case session.Waiting:
-		if e.Wait != nil && e.Wait.Text == "a permit" { // most often for microseconds
+		if e.Wait != nil && e.Wait.Permit { // most often for microseconds
 			return ""
 		}
 		return name + " waits" + waited(call)

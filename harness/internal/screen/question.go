@@ -114,7 +114,7 @@ func (s *Screen) failures() (text string) {
 		for _, r := range rows(t.Steps[len(t.Steps)-1].Calls, "  ") {
 			if c := r.call; failed(c) && !s.shown[c.At] && c.Result.Code != tool.ApprovalRejected {
 				s.shown[c.At] = true
-				text += shortName(r.name, max(s.out.Width/2, 20)) + status(c) + "\n" + output(c)
+				text += shortName(r.name(v.Dir), max(s.out.Width/2, 20)) + status(c) + "\n" + output(c)
 			}
 		}
 	})

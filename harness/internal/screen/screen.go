@@ -29,7 +29,8 @@ type Screen struct {
 	inLine bool // the text of the model has not ended its line
 	rows   int  // of the last drawing, if the next one replaces it
 
-	history []string // the messages at the prompt
+	explained bool     // the legend of the bars was printed
+	history   []string // the messages at the prompt
 
 	log        *session.Log    // nil: none is followed
 	turn, step int             // the indexes of the first step that needs another drawing
@@ -135,7 +136,12 @@ func (s *Screen) drawEnded(b *bytes.Buffer, v *session.View) *session.Step {
 				return step
 			}
 			b.WriteString(s.newLine())
-			drawCalls(Output{b, s.out.Width}, step, time.Time{}, s.details)
+			if len(step.Calls) > 0 && !s.explained {
+				fmt.Fprintln(b, Legend)
+				s.explained = true
+			}
+			b.WriteString(heading(v, step))
+			drawCalls(Output{b, s.out.Width}, v.Dir, step, time.Time{}, s.details)
 			clear(s.shown)
 		}
 	}
@@ -164,7 +170,7 @@ func (s *Screen) details(c *session.Call) string {
 func (s *Screen) drawCurrent(b *bytes.Buffer, v *session.View, step *session.Step) {
 	var text strings.Builder
 	if pause := time.Since(step.Requested); step.Message != nil {
-		drawCalls(Output{&text, s.out.Width}, step, time.Now(), output)
+		drawCalls(Output{&text, s.out.Width}, v.Dir, step, time.Now(), output)
 	} else if !s.inLine && pause > time.Second {
 		fmt.Fprint(&text, "The model works: ", pause.Truncate(time.Second))
 		if _, last := outcome.Tokens(v.Turns...); last.Input > 0 {
@@ -180,7 +186,7 @@ func (s *Screen) drawCurrent(b *bytes.Buffer, v *session.View, step *session.Ste
 		if s.rows == max(s.height-1, 1) { // the terminal can only go back to a row that it still shows
 			break
 		}
-		fmt.Fprintf(b, "%.*s\n", s.out.Width, strings.TrimSuffix(line, "\n"))
+		fmt.Fprintln(b, fitting(strings.TrimSuffix(line, "\n"), s.out.Width))
 		s.rows++
 	}
 	b.WriteString("\x1b[?7h")

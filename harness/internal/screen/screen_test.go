@@ -103,7 +103,7 @@ func TestLongWaitsFitTheTerminal(t *testing.T) {
 	now := time.Now()
 	call := &session.Call{Call: tool.Call{Name: "make_directory"}, Waits: []session.WaitSpan{{Wait: session.Wait{Text: holder}, From: now}}}
 	var out strings.Builder
-	drawCalls(Output{&out, 80}, &session.Step{Responded: now, Calls: []*session.Call{call}}, now, output)
+	drawCalls(Output{&out, 80}, "", &session.Step{Responded: now, Calls: []*session.Call{call}}, now, output)
 	assert.Contains(t, out.String(), "waits\n    for "+holder)
 	assert.NotRegexp(t, ".{81}", out.String())
 }
@@ -116,7 +116,7 @@ func TestRowsFitInAnyScript(t *testing.T) {
 	}
 	for _, columns := range []int{40, 60, 120} {
 		var out strings.Builder
-		drawCalls(Output{&out, columns}, step, now, output)
+		drawCalls(Output{&out, columns}, "", step, now, output)
 		rows := strings.Split(out.String(), "\n")
 		assert.Contains(t, rows[2], "read a.go")
 		assert.LessOrEqual(t, len([]rune(rows[2])), columns)

@@ -1,50 +1,71 @@
 package screen
 
 import (
-	"slices"
+	"iter"
 	"strings"
-	"unicode"
 
-	"golang.org/x/text/width"
+	"github.com/rivo/uniseg"
 )
 
-// cells returns how many columns of a terminal a character takes.
-func cells(r rune) int {
-	switch k := width.LookupRune(r).Kind(); {
-	case unicode.In(r, unicode.Mn, unicode.Me, unicode.Cf):
-		return 0
-	case k == width.EastAsianWide || k == width.EastAsianFullwidth:
-		return 2
-	}
-	return 1
-}
+// widthOf returns how many columns of a terminal a text takes.
+func widthOf(text string) int { return uniseg.StringWidth(text) }
 
-func widthOf(text string) (n int) {
-	for _, r := range text {
-		n += cells(r)
-	}
-	return n
-}
-
-// fitting returns how many of the first characters fit into some columns.
-func fitting(text []rune, columns int) int {
-	for i, r := range text {
-		if columns -= cells(r); columns < 0 {
-			return i
+// characters yields what a person sees as one character, such as 👍🏽, with its width in columns.
+func characters(text string) iter.Seq2[string, int] {
+	return func(yield func(string, int) bool) {
+		rest, state := text, -1
+		for rest != "" {
+			var character string
+			var width int
+			character, rest, width, state = uniseg.FirstGraphemeClusterInString(rest, state)
+			if !yield(character, width) {
+				return
+			}
 		}
 	}
-	return len(text)
+}
+
+// fitting returns the longest beginning of a text that fits into some columns.
+func fitting(text string, columns int) string {
+	end := 0
+	for character, width := range characters(text) {
+		if width > columns {
+			break
+		}
+		columns -= width
+		end += len(character)
+	}
+	return text[:end]
 }
 
 // shortName leaves out the middle of a name that is too wide, because paths differ at their end.
 func shortName(name string, columns int) string {
-	if widthOf(name) <= columns {
+	tail, tailWidth := name, widthOf(name)
+	if tailWidth <= columns {
 		return name
 	}
-	runes, reversed := []rune(name), []rune(name)
-	slices.Reverse(reversed)
-	head, tail := fitting(runes, (columns-1)/2), fitting(reversed, columns/2)
-	return string(runes[:head]) + "…" + string(runes[len(runes)-tail:])
+	for character, width := range characters(name) {
+		if tailWidth <= columns/2 {
+			break
+		}
+		tail = tail[len(character):]
+		tailWidth -= width
+	}
+	return fitting(name, (columns-1)/2) + "…" + tail
+}
+
+// breakLine splits a line into rows. A character that is wider than a row gets one of its own.
+func breakLine(line string, columns int) []string {
+	rows, used := []string{""}, 0
+	for character, width := range characters(line) {
+		if used > 0 && used+width > columns {
+			rows = append(rows, "")
+			used = 0
+		}
+		rows[len(rows)-1] += character
+		used += width
+	}
+	return rows
 }
 
 // wrap breaks lines that are longer than a row of the terminal, and marks what follows. Otherwise,
@@ -52,14 +73,15 @@ func shortName(name string, columns int) string {
 func wrap(text string, columns int) string {
 	var b strings.Builder
 	column := 0
-	for _, r := range strings.ReplaceAll(text, "\t", "    ") {
-		if column += cells(r); r == '\n' {
+	for character, width := range characters(strings.ReplaceAll(text, "\t", "    ")) {
+		column += width
+		if character == "\n" {
 			column = 0
 		} else if column > columns {
 			b.WriteString("\n  ↪ ")
-			column = 4 + cells(r)
+			column = 4 + width
 		}
-		b.WriteRune(r)
+		b.WriteString(character)
 	}
 	return b.String()
 }
