@@ -158,7 +158,8 @@ func (h *Host) start(ctx context.Context) error {
 		h.config.Stream = h.Screen.Say
 	}
 	if f.Code {
-		if h.config.Tools, err = codemode.New(h.tools, js.New(), codemode.Options{}); err != nil {
+		options := codemode.Options{Admission: f.Admission.Open, Limits: codemode.Limits{Parallel: int(f.Limit)}}
+		if h.config.Tools, err = codemode.New(h.tools, js.New(), options); err != nil {
 			return err
 		}
 	}
