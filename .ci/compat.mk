@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat b22a8fd92d24fa2f44a5aa40bf050b077d88ad90
+	.ci/compat aeb3f6697ab504b4a444a7ccd2f44fea0d7d178d $(MODULES)

@@ -7,7 +7,10 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"fmt"
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -29,6 +33,9 @@ var releasedLines = []struct {
 	file  string // is there afterwards
 	code  int
 	stays bool // it runs until it is interrupted
+
+	after     string // a line that runs first, in the same directory
+	complaint string // in standard error
 }{
 	{line: "", want: "Usage: keywave"},
 	{line: "-h", want: "Usage: keywave"},
@@ -60,6 +67,19 @@ var releasedLines = []struct {
 	{line: "log session.jsonl --web", want: "http://", stays: true},
 	{line: "replay . --html page.html --limit 2", want: "calls that conflict", file: "page.html"},
 	{line: "replay session.jsonl --json", want: `"messages":1`},
+	{line: "--version", want: "keywave "},
+	{line: "run --dir . message.json --skip-dependents --no-domain", file: "new.txt"},
+	{line: "agent --help-all", want: "--max-steps"},
+	{line: "agent --yes --no-log --no-domain --allow make --overlap make Write.", want: "Done.", file: "new.txt"},
+	{line: "agent --yes --instructions key --admission waves --limit 2 --max-steps 9 Write.", want: "Done."},
+	{line: `agent --yes --api chat --request {"seed":1} --window 100000 --silence 1m Write.`, want: "Done."},
+	{line: "agent --yes --log session.jsonl --moved", want: "Done.", file: "new.txt"},
+	{line: "agent --yes --chat Write.", code: 2, complaint: "terminal"},
+	{line: "agent --yes --continue Write.", after: "agent Begin.", want: "Done.", file: "new.txt"},
+	{line: "agent --yes -c Write.", after: "agent Begin.", want: "Done.", file: "new.txt"},
+	{line: "log", after: "agent Begin.", want: "Begin."},
+	{line: "mcp --explain --rules rules.json -- env KEYWAVE_TEST_SERVER=count $SELF", want: "tally"},
+	{line: "mcp --explain --url $MCP --header X-Test:1", want: "add"},
 }
 
 const releasedMCPLine = "mcp --config $CONFIG --allow counter__add --deny counter__read --dir $SOCKETS"
@@ -78,6 +98,7 @@ func releasedCommand(t *testing.T, line string) *exec.Cmd {
 			{"name": "read", "arguments": {"path": "new.txt"}}]}`,
 		"fails.json":    `{"calls": [{"name": "read", "arguments": {"path": "missing.txt"}}]}`,
 		"session.jsonl": string(log),
+		"rules.json":    `{"add": {"writes": [{"key": "tally"}]}}`,
 		"key":           "secret\n",
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
@@ -88,6 +109,13 @@ func releasedCommand(t *testing.T, line string) *exec.Cmd {
 		switch arg {
 		case "$URL":
 			args[i] = url
+		case "$SELF":
+			args[i] = self
+		case "$MCP":
+			server := counter(filepath.Join(dir, "count"))
+			remote := httptest.NewServer(sdk.NewStreamableHTTPHandler(func(*http.Request) *sdk.Server { return server }, nil))
+			t.Cleanup(remote.Close)
+			args[i] = remote.URL
 		case "$SOCKETS":
 			args[i] = releasedSockets(t)
 		case "$CONFIG":
@@ -120,6 +148,13 @@ func TestReleasedCommandLinesWork(t *testing.T) {
 	for _, tt := range releasedLines {
 		t.Run(tt.line, func(t *testing.T) {
 			cmd := releasedCommand(t, tt.line)
+			if tt.after != "" {
+				first := releasedCommand(t, tt.after)
+				first.Dir = cmd.Dir
+				state := "KEYWAVE_STATE_DIR=" + t.TempDir()
+				first.Env, cmd.Env = append(first.Env, state), append(cmd.Env, state)
+				require.NoError(t, first.Run(), "%s", first.Stderr)
+			}
 			message, err := os.ReadFile(filepath.Join(cmd.Dir, "message.json"))
 			require.NoError(t, err)
 			cmd.Stdin = bytes.NewReader(message)
@@ -136,6 +171,7 @@ func TestReleasedCommandLinesWork(t *testing.T) {
 			_ = cmd.Wait()
 			assert.Equal(t, tt.code, cmd.ProcessState.ExitCode(), "%s", cmd.Stderr)
 			assert.Contains(t, out.String(), tt.want)
+			assert.Contains(t, fmt.Sprint(cmd.Stderr), tt.complaint)
 			if tt.file != "" {
 				assert.FileExists(t, filepath.Join(cmd.Dir, tt.file))
 			}
@@ -159,6 +195,13 @@ func TestReleasedMCPCommandLineWorks(t *testing.T) {
 	assert.NoError(t, releasedCommand(t, "mcp --daemon --dir $SOCKETS --help").Run())
 }
 
+func TestReleasedRelayCommandLinesWork(t *testing.T) {
+	for _, line := range []string{"mcp -- env KEYWAVE_TEST_SERVER=count $SELF", "mcp --url $MCP"} {
+		client := connectTo(t, releasedCommand(t, line))
+		assert.JSONEq(t, `{"N": 1}`, callText(t, client, "add", struct{}{}), line)
+	}
+}
+
 func TestReleasedCommandLinesAreComplete(t *testing.T) {
 	if os.Getenv("KEYWAVE_RELEASED") == "" {
 		t.Skip("make compat builds the release that this test needs")
@@ -168,14 +211,18 @@ func TestReleasedCommandLinesAreComplete(t *testing.T) {
 		lines += "\n" + tt.line
 	}
 	inHelp := func(command, pattern string) [][]string {
-		help, err := releasedCommand(t, command+" --help").Output()
+		line := command + " --help"
+		if command == "agent" {
+			line += "-all"
+		}
+		help, err := releasedCommand(t, line).Output()
 		require.NoError(t, err)
 		found := regexp.MustCompile(pattern).FindAllStringSubmatch(string(help), -1)
 		require.NotEmpty(t, found)
 		return found
 	}
 	for _, command := range inHelp("", `(?m)^  ([a-z]+) `) {
-		for _, flag := range inHelp(command[1], `(?m)^  (?:-[^h],|   ) (--[a-z-]+)`) {
+		for _, flag := range inHelp(command[1], `(?m)^  (?:-[^h], |    )?(--[a-z-]+)`) {
 			assert.Regexp(t, "(?m)^"+command[1]+" .*"+flag[1]+`\b`, lines)
 		}
 	}
