@@ -41,8 +41,7 @@ func (c *planCommand) Run(out output) error {
 	if err != nil {
 		return err
 	}
-	dir := all.Claims[0].Key + "/"
-	rows := c.plan(tools, calls, strings.NewReplacer(dir+"...", ".", dir, "", "/...", ""))
+	rows := c.plan(tools, calls, all.Claims[0].Key)
 	if c.JSON {
 		return writeJSON(out, rows)
 	}
@@ -61,19 +60,20 @@ func (c *planCommand) Run(out output) error {
 	return w.Flush()
 }
 
-// plan plans the calls. The paths replacer makes the claims short: all begin with the key of the directory and end with "/...".
-func (c *planCommand) plan(tools tool.Tools, calls []tool.Call, paths *strings.Replacer) (rows []planned) {
+// plan plans the calls. Their claims are shown as paths from the directory with the key dirKey.
+func (c *planCommand) plan(tools tool.Tools, calls []tool.Call, dirKey string) (rows []planned) {
 	classes, errs := (&tool.Pipeline{RepairArguments: true}).Classify(tools, calls)
 	waits := c.Admission.Open()
 	waits.Submit(classes...)
 	for w, wave := range plan.Waves(c.Admission.Open(), classes...) {
 		for _, i := range wave {
-			row := planned{Wave: w + 1, Number: i + 1, Call: calls[i], Uses: paths.Replace(uses(classes[i]))}
+			row := planned{Wave: w + 1, Number: i + 1, Call: calls[i], Uses: uses(classes[i], dirKey)}
 			if errs[i] != nil {
 				row.Uses += ": " + errs[i].Error()
 			}
 			if by, blocked := waits.Blocked(i); blocked {
-				row.After = "after " + paths.Replace(by.String())
+				by.Other = asPath(by.Other, dirKey)
+				row.After = "after " + by.String()
 			}
 			rows = append(rows, row)
 		}
@@ -81,14 +81,23 @@ func (c *planCommand) plan(tools tool.Tools, calls []tool.Call, paths *strings.R
 	return rows
 }
 
+// asPath returns a claim that prints as a relative path.
+func asPath(claim plan.Claim, dirKey string) plan.Claim {
+	path := strings.TrimPrefix(claim.Key, dirKey+"/")
+	if claim.Key == dirKey {
+		path = "."
+	}
+	return plan.Claim{Key: path, Access: claim.Access}
+}
+
 // uses describes a classification.
-func uses(c plan.Call) string {
+func uses(c plan.Call, dirKey string) string {
 	if c.Exclusive() {
 		return "runs alone"
 	}
 	var claims []string
 	for _, claim := range c.Claims {
-		claims = append(claims, claim.String())
+		claims = append(claims, asPath(claim, dirKey).String())
 	}
 	return strings.Join(claims, ", ")
 }
