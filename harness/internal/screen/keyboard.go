@@ -32,13 +32,17 @@ func newKeyboard(f *os.File) *keyboard {
 	k := &keyboard{fd: int(f.Fd()), terminal: term.IsTerminal(int(f.Fd()))}
 	k.input = sync.OnceValue(func() <-chan []byte {
 		input := make(chan []byte, 64)
-		go k.read(f, input)
+		var source io.Reader = f
+		if k.terminal {
+			source = keysOf(f)
+		}
+		go k.read(source, input)
 		return input
 	})
 	return k
 }
 
-func (k *keyboard) read(f *os.File, input chan<- []byte) {
+func (k *keyboard) read(f io.Reader, input chan<- []byte) {
 	defer close(input)
 	for buffer := make([]byte, 4096); ; {
 		switch n, err := f.Read(buffer); {
@@ -54,6 +58,9 @@ func (k *keyboard) read(f *os.File, input chan<- []byte) {
 
 // typedLines returns how many lines were typed since it was last called. They stay unread.
 func (k *keyboard) typedLines() (n int) {
+	if !terminalEchoes {
+		return 0 // they have not moved the cursor
+	}
 	for len(k.input()) > 0 {
 		typed := <-k.input()
 		k.unread = append(k.unread, typed...)
@@ -109,7 +116,7 @@ func complete(key []byte) bool {
 // readAnswer reads a line. In a pipe, it passes over the answers to questions that were cancelled.
 func (k *keyboard) readAnswer(ctx context.Context) (line string, err error) {
 	if k.terminal {
-		return k.readLine(ctx)
+		return k.readTypedLine(ctx)
 	}
 	for k.owed++; k.owed > 0; k.owed-- {
 		if line, err = k.readLine(ctx); err != nil {
@@ -156,8 +163,8 @@ func (k *keyboard) discard(ctx context.Context) error {
 			if !ok {
 				return io.EOF
 			}
-			if self, err := os.FindProcess(os.Getpid()); err == nil && bytes.IndexByte(typed, ctrlC) >= 0 {
-				_ = self.Signal(os.Interrupt) // as the terminal does outside of raw mode
+			if bytes.IndexByte(typed, ctrlC) >= 0 {
+				interruptSelf() // as the terminal does outside of raw mode
 			}
 		case <-time.After(quiet):
 			if len(k.input()) == 0 {

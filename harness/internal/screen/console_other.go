@@ -1,0 +1,24 @@
+//go:build !windows
+
+package screen
+
+import (
+	"context"
+	"io"
+	"os"
+)
+
+// terminalEchoes says that the terminal shows what is typed, also while nobody reads it.
+const terminalEchoes = true
+
+func enableEscapes(*os.File) bool { return true }
+
+func keysOf(terminal *os.File) io.Reader { return terminal }
+
+func (k *keyboard) readTypedLine(ctx context.Context) (string, error) { return k.readLine(ctx) }
+
+func interruptSelf() {
+	if self, err := os.FindProcess(os.Getpid()); err == nil {
+		_ = self.Signal(os.Interrupt)
+	}
+}
