@@ -94,5 +94,6 @@ func (w *workspace) rename(ctx context.Context, from, to string, check func() er
 			return err
 		}
 	}
-	return w.locked(ctx, checked(func() error { return w.root.Rename(from, to) }), path.Dir(from), dir)
+	move := checked(func() error { return w.root.Rename(from, to) })
+	return outlastReaders(ctx, func() error { return w.locked(ctx, move, path.Dir(from), dir) })
 }

@@ -85,6 +85,8 @@ func (w *workspace) move(ctx context.Context, in *moveArgs) (v treeValue, err er
 			return errDirectory
 		case !in.Overwrite:
 			return errExists
+		case info.IsDir(): // Windows would replace the file
+			return errors.New("it is not a directory, so a directory cannot replace it")
 		case os.SameFile(info, there): // of two hard links of a file, a rename would leave both
 			return w.root.Remove(to.Rel)
 		case !there.Mode().IsRegular():
@@ -141,7 +143,7 @@ func (w *workspace) remove(ctx context.Context, in *removeArgs) (v treeValue, er
 		return w.root.Remove(p.Rel)
 	}
 	if err == nil { // without the lock, an edit that has checked the file would bring it back
-		err = w.locked(ctx, remove, path.Dir(p.Rel))
+		err = outlastReaders(ctx, func() error { return w.locked(ctx, remove, path.Dir(p.Rel)) })
 	}
 	if err != nil {
 		return v, fail(p.Rel, err)

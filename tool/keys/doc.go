@@ -20,6 +20,10 @@
 // Letter case counts if it counts for the file system of the root. Some more names can share a key than are one file: that
 // costs a wait, never data.
 //
+// On Windows, letter case never counts, and junctions are links. A root has the same keys through a
+// substituted or mapped drive. /c/a, which is how Git's bash prints paths, means C:\a. Short names
+// below the root (PROGRA~1), devices (NUL) and streams (a:b) are errors.
+//
 // Names cannot tell everything. Several hard links of a file have several keys, and so has a directory that is mounted
 // twice. A directory can treat letter case in another way than the root that contains it. Close these gaps with claims on the
 // tree above: [plan.Claim.Tree].

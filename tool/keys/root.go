@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -15,6 +16,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/internal/links"
 )
 
 // A Root is a directory in which tools work. It is an [os.Root] that also classifies calls by their paths, which are
@@ -32,14 +34,19 @@ type Root struct {
 // OpenRoot opens a directory. To find out whether letter case counts there, it creates a file in an empty directory for a
 // moment.
 func OpenRoot(dir string) (*Root, error) {
-	real, err := filepath.Abs(dir)
-	if err == nil {
-		real, err = filepath.EvalSymlinks(real)
-	}
+	abs, err := filepath.Abs(dir)
 	if err != nil {
 		return nil, fmt.Errorf("open root: %w", err)
 	}
-	opened, err := os.OpenRoot(real)
+	real, err := links.Resolve(abs)
+	if err != nil {
+		return nil, fmt.Errorf("open root: %w", err)
+	}
+	name := real
+	if onShare(real) {
+		name = abs // a mapped drive stays one, because cmd.exe cannot work in \\server\share
+	}
+	opened, err := os.OpenRoot(name)
 	if err != nil {
 		return nil, fmt.Errorf("open root: %w", err)
 	}
@@ -187,6 +194,9 @@ func (r *Root) resolve(start string, follow bool) (Path, error) {
 			l.replaced = r.keyOf(next + "/" + strings.Join(rest, "/"))
 		}
 		links = append(links, l)
+		if os.IsPathSeparator(target[0]) && !filepath.IsAbs(target) { // \a on Windows
+			target = filepath.VolumeName(r.dir) + target
+		}
 		if filepath.IsAbs(target) {
 			at = "."
 			rest, err = r.enter(target, rest)
@@ -206,11 +216,11 @@ func (r *Root) resolve(start string, follow bool) (Path, error) {
 
 // look returns whether a name exists, and its target if it is a link.
 func (r *Root) look(name string) (target string, exists bool, err error) {
-	info, err := r.Lstat(name)
+	isLink, err := links.Is(r.Root, name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
 		return "", false, nil
-	case err == nil && info.Mode()&fs.ModeSymlink != 0:
+	case isLink:
 		target, err = r.Readlink(name)
 	case err == nil && strings.Contains(path.Base(name), "~") && !r.lists(name):
 		err = errShort
@@ -238,7 +248,7 @@ func (r *Root) names(path string) ([]string, error) {
 	if first, _, _ := strings.Cut(filepath.ToSlash(path), "/"); first == "~" {
 		return nil, errHome
 	}
-	path = filepath.Clean(filepath.FromSlash(path))
+	path = filepath.Clean(filepath.FromSlash(withDrive(path)))
 	if filepath.IsAbs(path) {
 		return r.enter(path, nil)
 	}
@@ -254,6 +264,9 @@ func (r *Root) names(path string) ([]string, error) {
 
 // enter returns the names behind the root in an absolute path and the names that follow it.
 func (r *Root) enter(abs string, rest []string) ([]string, error) {
+	if onShare(abs) && !sameVolume(abs, r.dir) && !sameVolume(abs, r.Name()) {
+		return nil, ErrOutside // to look there, Windows would log in to a server that a model has named
+	}
 	root, err := r.Stat(".")
 	if err != nil {
 		return nil, err
@@ -263,9 +276,11 @@ func (r *Root) enter(abs string, rest []string) ([]string, error) {
 	for {
 		info, err := os.Stat(at)
 		switch {
-		case err == nil && os.SameFile(info, root):
+		case err != nil || !info.IsDir(): // on Windows, SameFile would open the file
+			return nil, ErrOutside
+		case os.SameFile(info, root):
 			return rest, nil
-		case err != nil || len(rest) == 0:
+		case len(rest) == 0:
 			return nil, ErrOutside
 		}
 		at += rest[0] + string(filepath.Separator) // not joined: behind a link, ".." is the parent of its target
@@ -292,6 +307,9 @@ func (r *Root) keyOf(path string) string {
 
 // ignoresCase reports whether names are one file if they differ only in letter case. If it cannot find out, it says yes.
 func ignoresCase(root *os.Root) bool {
+	if runtime.GOOS == "windows" { // finding out would open a file that another process may replace
+		return true
+	}
 	if dir, err := root.Open("."); err == nil {
 		defer dir.Close()
 		names, _ := dir.Readdirnames(100)

@@ -76,8 +76,19 @@
 //   - if the host is stopped when its lease has not been renewed for half of the lease time,
 //     or at the instant at which it starts the command.
 //   - if it runs elsewhere or as another user (docker, ssh, sudo), or in a session of its own.
-//   - if it begins a process group, as timeout does, except on Linux with pkill installed.
-//   - on Windows, where only bash itself is ended, and only by a host that runs.
+//   - if it begins a process group, as timeout does, on other systems than Linux and macOS. On
+//     macOS, that happens only if the host is killed or stopped after the program's parent has ended.
+//   - on Windows, while the host is suspended.
+//
+// # Windows
+//
+// [New] takes the bash on the PATH, except for that of WSL, or else the one of Git for Windows. A
+// command and its programs are in a job object, and are killed without the two seconds.
+//
+// The paths /c/a, C:/a and 'C:\a' are one file. A command runs alone and is asked about if it has
+// another path that begins with a slash, such as /tmp/a, or a pattern that is absolute or contains
+// quotes or variables. Symbolic links and junctions are followed. The files with which MSYS2 can
+// imitate links are not, and neither is its habit of opening a.exe if there is no file a.
 //
 // # What it relies on
 //

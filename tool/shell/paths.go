@@ -8,17 +8,17 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool/internal/git"
+	"github.com/keywave-go/keywave/tool/internal/links"
 	"github.com/keywave-go/keywave/tool/keys"
 )
 
 // enter makes a directory the working directory.
 func (a *analysis) enter(dir string) {
 	a.dir = dir
-	a.vars["PWD"] = dir
+	a.vars["PWD"] = bashPath(dir)
 }
 
 // cd follows a change of the working directory. It must be sure to succeed, because the commands after it depend on it.
@@ -40,7 +40,7 @@ func (a *analysis) cd(args []arg) error {
 	}
 	claims[0].Tree = false // nothing in the directory is read
 	a.claim(claims...)
-	dir, err := filepath.EvalSymlinks(path)
+	dir, err := links.Resolve(path)
 	if err == nil {
 		_, err = os.Stat(dir + "/.")
 	}
@@ -55,6 +55,10 @@ func (a *analysis) cd(args []arg) error {
 
 // absolute returns the absolute form of a path.
 func (a *analysis) absolute(path string) (string, error) {
+	path, err := systemPath(path)
+	if err != nil {
+		return "", err
+	}
 	rest := path
 	if !filepath.IsAbs(path) {
 		if a.dir == "" {
@@ -71,8 +75,14 @@ func (a *analysis) absolute(path string) (string, error) {
 	return filepath.Clean(path), nil
 }
 
-// everything is the root of all paths outside of the directory of a command.
-var everything = sync.OnceValues(func() (*keys.Root, error) { return keys.OpenRoot("/") })
+// readDir lists a directory whose path is spelled as in a command.
+func readDir(dir string) ([]os.DirEntry, error) {
+	dir, err := systemPath(dir)
+	if err != nil {
+		return nil, err
+	}
+	return links.ReadDir(dir)
+}
 
 // follow returns the claims of a command that reads an absolute path. The first is the path's own.
 func (a *analysis) follow(path string) ([]plan.Claim, error) {
@@ -93,14 +103,18 @@ func (a *analysis) follow(path string) ([]plan.Claim, error) {
 // followOutside is follow for a path that leaves the root. What it uses of the root is claimed
 // with the root's own keys too, which differ if the root is shared or ignores letter case.
 func (a *analysis) followOutside(path string) ([]plan.Claim, error) {
-	all, err := everything()
+	all, err := keys.OpenRoot(filepath.VolumeName(path) + "/")
 	if err != nil {
 		return nil, err
 	}
+	defer all.Close()
 	p, err := all.Follow(path)
-	root, errRoot := all.Follow(a.root.Name())
-	if err = cmp.Or(err, errRoot); err != nil {
+	if err != nil {
 		return nil, err
+	}
+	root, err := all.Follow(a.root.Name())
+	if err != nil { // on another drive, which can be a substitute for a part of the root
+		return append(p.Claims(plan.Read), a.wholeRoot()), nil
 	}
 	claims := p.Claims(plan.Read)
 	for _, c := range claims {
@@ -193,7 +207,7 @@ func (a *analysis) readEntries(path arg) error {
 		return err
 	}
 	dir, err := a.absolute(path.text)
-	entries, _ := os.ReadDir(dir) // the program cannot list it either
+	entries, _ := links.ReadDir(dir) // the program cannot list it either
 	for _, e := range entries {
 		if err == nil && e.Type() == os.ModeSymlink {
 			err = cmp.Or(a.count(1), a.read(arg{text: dir + "/" + e.Name(), known: true}))

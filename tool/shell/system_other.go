@@ -2,10 +2,21 @@
 
 package shell
 
-import "os/exec"
+import (
+	"os/exec"
+
+	"mvdan.cc/sh/v3/syntax"
+)
+
+func findBash() (string, error) { return exec.LookPath("bash") }
 
 // bashCommand returns the process for a command. With -p, bash takes no functions from the
 // environment.
 func bashCommand(bash, command string) *exec.Cmd { return exec.Command(bash, "-p", "-c", command) }
 
-func bashPath(path string) string { return path }
+// On these systems, bash and Go spell paths alike. See paths_windows.go.
+
+func bashPath(path string) string            { return path }
+func systemPath(path string) (string, error) { return path, nil }
+
+func bashMatches(_ *syntax.Word, matches []string) ([]string, error) { return matches, nil }

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -66,7 +65,7 @@ type arguments struct {
 
 // New returns a tool named shell that runs bash commands in the root. It needs the root until its last call has ended.
 func New(root *keys.Root, opts ...Option) (*tool.Tool, error) {
-	bash, err := exec.LookPath("bash")
+	bash, err := findBash()
 	if err != nil {
 		return nil, fmt.Errorf("the shell tool needs bash: %w", err)
 	}

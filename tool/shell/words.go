@@ -50,6 +50,9 @@ func (a *analysis) words(words []*syntax.Word) (args []arg, err error) {
 		steps := a.steps
 		fields, err := expand.Fields(a.config(), w)
 		pattern := a.steps > steps // a directory was listed
+		if pattern && err == nil {
+			fields, err = bashMatches(w, fields)
+		}
 		dash := pattern && !(startsPlainly(w) && isLiteral(w))
 		if err = cmp.Or(err, a.count(len(fields))); err != nil {
 			return nil, err
@@ -232,7 +235,7 @@ func (a *analysis) config() *expand.Config {
 			if err := cmp.Or(a.count(1), a.read(arg{text: dir, known: true})); err != nil {
 				return nil, err
 			}
-			return os.ReadDir(dir)
+			return readDir(dir)
 		},
 	}
 }

@@ -12,10 +12,6 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// percentVariable has a percent sign as its value. Between quotes, cmd.exe has no escape for that
-// sign, but it does not expand the value of a variable again.
-const percentVariable = "KEYWAVE_PERCENT"
-
 // maxBatchLine is the length of the longest command line that cmd.exe takes.
 const maxBatchLine = 8191
 
@@ -35,7 +31,8 @@ func prepareBatchFile(cmd *exec.Cmd) error {
 	}
 	line, err := batchLine(program, cmd.Args[1:])
 	if err != nil {
-		return fmt.Errorf("%s is a batch file, and %w; start the program behind it directly", program, err)
+		return fmt.Errorf("%s is a batch file, and %w; "+
+			"start the program behind it, such as node, directly", program, err)
 	}
 	system, err := windows.GetSystemDirectory()
 	if err != nil {
@@ -43,7 +40,6 @@ func prepareBatchFile(cmd *exec.Cmd) error {
 	}
 	cmd.Path = filepath.Join(system, "cmd.exe")
 	cmd.SysProcAttr.CmdLine = line
-	cmd.Env = append(cmd.Environ(), percentVariable+"=%")
 	return nil
 }
 
@@ -62,6 +58,9 @@ func programPath(cmd *exec.Cmd) (string, error) {
 
 // batchLine returns the command line for a batch file that passes its arguments on with %*.
 func batchLine(program string, args []string) (string, error) {
+	if err := checkBatchArgument(program); err != nil {
+		return "", fmt.Errorf("cmd.exe would change its path, which has %w", err)
+	}
 	command := `"` + program + `"`
 	for i, arg := range args {
 		if err := checkBatchArgument(arg); err != nil {
@@ -70,7 +69,6 @@ func batchLine(program string, args []string) (string, error) {
 		}
 		command += " " + quoteBatchArgument(arg)
 	}
-	command = strings.ReplaceAll(command, "%", "%"+percentVariable+"%")
 	// With these options, the registry can neither run a command first nor make "!" special.
 	line := `cmd.exe /d /e:on /v:off /s /c "` + command + `"`
 	if len(utf16.Encode([]rune(line))) > maxBatchLine {
@@ -84,6 +82,9 @@ func batchLine(program string, args []string) (string, error) {
 func checkBatchArgument(arg string) error {
 	if strings.ContainsAny(arg, "\r\n\x1a") {
 		return errors.New("a line break or Ctrl+Z")
+	}
+	if strings.Contains(arg, "%") { // variables are expanded between quotes too
+		return errors.New("a percent sign")
 	}
 	if strings.Count(arg, `"`)%2 != 0 {
 		return errors.New("an odd number of quotes")

@@ -1,0 +1,51 @@
+package shell
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"mvdan.cc/sh/v3/syntax"
+)
+
+// bashPath returns an absolute path as bash spells it: /c/a for C:\a.
+func bashPath(path string) string {
+	if drive := filepath.VolumeName(path); len(drive) == 2 {
+		path = "/" + strings.ToLower(drive[:1]) + path[2:]
+	}
+	return strings.TrimSuffix(filepath.ToSlash(path), "/")
+}
+
+// onDrive matches the beginning of /c, /c/a and C:/a.
+var onDrive = regexp.MustCompile(`^(?:/([A-Za-z])(?:/|$)|([A-Za-z]):/)`)
+
+// systemPath returns a path in a command as Windows spells it, but with slashes.
+func systemPath(path string) (string, error) {
+	drive, rest := "", filepath.ToSlash(path)
+	if match := onDrive.FindStringSubmatch(rest); match != nil {
+		drive = strings.ToUpper(match[1]+match[2]) + ":/"
+		rest = rest[len(match[0]):]
+	}
+	// Paths such as /tmp depend on the mounts of bash, and C:a means another file to bash than to
+	// the programs of Windows.
+	if strings.HasPrefix(rest, "/") || filepath.VolumeName(rest) != "" {
+		return "", fmt.Errorf("only bash knows where %s leads", path)
+	}
+	return drive + rest, nil
+}
+
+// bashMatches returns the matches of a pattern as bash spells them. On Windows, the parser takes
+// the escapes in a pattern for separators and /c/* for a relative path, so only plain relative
+// patterns are followed.
+func bashMatches(pattern *syntax.Word, matches []string) ([]string, error) {
+	text := pattern.Lit()
+	if text == "" || strings.ContainsAny(text, `\:`) || strings.ContainsAny(text[:1], "/~{") {
+		return nil, errors.New("on Windows, only relative patterns without quotes or variables are followed")
+	}
+	for i, match := range matches {
+		matches[i] = filepath.ToSlash(match)
+	}
+	return matches, nil
+}
