@@ -42,10 +42,12 @@ type Screen struct {
 // anyInput is set.
 func New(out Output, anyInput bool) *Screen {
 	s := &Screen{out: out, shown: map[string]bool{}}
-	if f, ok := out.Writer.(*os.File); ok {
-		s.live = term.IsTerminal(int(f.Fd()))
+	f, isFile := out.Writer.(*os.File)
+	terminal := isFile && term.IsTerminal(int(f.Fd()))
+	if terminal {
+		s.live = enableEscapes(f) // an old console of Windows gets plain lines
 	}
-	if k := newKeyboard(os.Stdin); anyInput || s.live && k.terminal {
+	if k := newKeyboard(os.Stdin); anyInput || terminal && k.terminal {
 		s.keys = k
 	}
 	return s
