@@ -23,7 +23,7 @@ func (h *Host) pipeline() *tool.Pipeline {
 	p := &tool.Pipeline{
 		SkipDependents: true, RepairArguments: true,
 		Middleware: []tool.Middleware{h.recordChange},
-		Budget:     tool.Budget{Result: 50_000, Message: 200_000},
+		Budget:     tool.Budget{Result: 50_000, Message: 200_000, Small: 4000, Files: 5 << 20},
 	}
 	if h.flags.Yes {
 		return p
