@@ -2,6 +2,7 @@ package sdks
 
 import (
 	"context"
+	"encoding/base64"
 	"encoding/json"
 
 	"github.com/anthropics/anthropic-sdk-go"
@@ -11,16 +12,9 @@ import (
 
 // AskAnthropicModel asks a question and runs the calls of the model until it answers.
 func AskAnthropicModel(ctx context.Context, client anthropic.Client, tools tool.Tools, model, question string) (answer string, err error) {
-	request := anthropic.MessageNewParams{
-		Model: model, MaxTokens: 8192,
-		Messages: []anthropic.MessageParam{anthropic.NewUserMessage(anthropic.NewTextBlock(question))},
-	}
-	for _, t := range tools.List() {
-		param := anthropic.ToolParam{Name: t.Name, Description: anthropic.String(t.Description)}
-		if err := json.Unmarshal(t.Parameters, &param.InputSchema); err != nil {
-			return "", err
-		}
-		request.Tools = append(request.Tools, anthropic.ToolUnionParam{OfTool: &param})
+	request, err := anthropicRequest(tools, model, question)
+	if err != nil {
+		return "", err
 	}
 	for {
 		message, err := client.Messages.New(ctx, request)
@@ -28,15 +22,12 @@ func AskAnthropicModel(ctx context.Context, client anthropic.Client, tools tool.
 			return "", err
 		}
 		request.Messages = append(request.Messages, message.ToParam())
-		var results []anthropic.ContentBlockParamUnion
 		calls, err := tool.ParseCalls([]byte(message.RawJSON()))
 		if err != nil {
 			return "", err
 		}
 		done, _ := tool.Run(ctx, tools, calls) // after a cancel, the next request returns the error
-		for i, r := range done {
-			results = append(results, anthropic.NewToolResultBlock(calls[i].ID, r.Text(), r.IsError))
-		}
+		results := anthropicResults(calls, done)
 		if len(results) == 0 {
 			return anthropicText(message), nil
 		}
@@ -88,4 +79,35 @@ func anthropicText(message *anthropic.Message) (text string) {
 		text += block.Text
 	}
 	return text
+}
+
+// anthropicRequest returns the first request, which offers the tools.
+func anthropicRequest(tools tool.Tools, model, question string) (anthropic.MessageNewParams, error) {
+	request := anthropic.MessageNewParams{
+		Model: model, MaxTokens: 8192,
+		Messages: []anthropic.MessageParam{anthropic.NewUserMessage(anthropic.NewTextBlock(question))},
+	}
+	for _, t := range tools.List() {
+		param := anthropic.ToolParam{Name: t.Name, Description: anthropic.String(t.Description)}
+		if err := json.Unmarshal(t.Parameters, &param.InputSchema); err != nil {
+			return request, err
+		}
+		request.Tools = append(request.Tools, anthropic.ToolUnionParam{OfTool: &param})
+	}
+	return request, nil
+}
+
+// anthropicResults returns the content of the message that answers the calls.
+func anthropicResults(calls []tool.Call, done []tool.Result) (results []anthropic.ContentBlockParamUnion) {
+	for i, r := range done {
+		results = append(results, anthropic.NewToolResultBlock(calls[i].ID, r.Text(), r.IsError))
+	}
+	for _, b := range attachments(calls, done) {
+		block := anthropic.NewTextBlock(b.Text)
+		if b.File != nil {
+			block = anthropic.NewImageBlockBase64(b.File.MediaType, base64.StdEncoding.EncodeToString(b.File.Data))
+		}
+		results = append(results, block)
+	}
+	return results
 }

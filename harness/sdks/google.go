@@ -12,32 +12,23 @@ import (
 // AskGoogleModel asks a question and runs the calls of the model until it answers.
 func AskGoogleModel(ctx context.Context, client *genai.Client, tools tool.Tools, model, question string) (answer string, err error) {
 	contents := genai.Text(question)
-	functions := new(genai.Tool)
-	for _, t := range tools.List() {
-		functions.FunctionDeclarations = append(functions.FunctionDeclarations, &genai.FunctionDeclaration{
-			Name: t.Name, Description: t.Description, ParametersJsonSchema: t.Parameters,
-		})
-	}
-	config := &genai.GenerateContentConfig{Tools: []*genai.Tool{functions}}
+	config := googleConfig(tools)
 	for {
 		response, err := client.Models.GenerateContent(ctx, model, contents, config)
 		if err != nil {
 			return "", err
 		}
-		var results []*genai.Part
 		raw, _ := json.Marshal(response) // it was JSON before
 		calls, err := tool.ParseCalls(raw)
 		if err != nil {
 			return "", err
 		}
-		done, _ := tool.Run(ctx, tools, calls) // after a cancel, the next request returns the error
-		for i, r := range done {
-			results = append(results, functionResponse(calls[i].ID, calls[i].Name, r.Text(), r.IsError))
-		}
-		if len(results) == 0 {
+		if len(calls) == 0 {
 			return response.Text(), nil
 		}
-		contents = append(contents, response.Candidates[0].Content, genai.NewContentFromParts(results, genai.RoleUser))
+		done, _ := tool.Run(ctx, tools, calls) // after a cancel, the next request returns the error
+		contents = append(contents, response.Candidates[0].Content)
+		contents = append(contents, googleResults(calls, done)...)
 	}
 }
 
@@ -84,4 +75,36 @@ func functionResponse(id, name, text string, failed bool) *genai.Part {
 // AskGoogle is [AskGoogleModel] with Gemini 2.5 Pro.
 func AskGoogle(ctx context.Context, client *genai.Client, tools tool.Tools, question string) (answer string, err error) {
 	return AskGoogleModel(ctx, client, tools, "gemini-2.5-pro", question)
+}
+
+// googleConfig offers the tools.
+func googleConfig(tools tool.Tools) *genai.GenerateContentConfig {
+	functions := new(genai.Tool)
+	for _, t := range tools.List() {
+		functions.FunctionDeclarations = append(functions.FunctionDeclarations, &genai.FunctionDeclaration{
+			Name: t.Name, Description: t.Description, ParametersJsonSchema: t.Parameters,
+		})
+	}
+	return &genai.GenerateContentConfig{Tools: []*genai.Tool{functions}}
+}
+
+// googleResults returns the messages that answer the calls. Attachments get one of their own,
+// because Gemini can refuse other parts beside the results.
+func googleResults(calls []tool.Call, done []tool.Result) []*genai.Content {
+	var results, attached []*genai.Part
+	for i, r := range done {
+		results = append(results, functionResponse(calls[i].ID, calls[i].Name, r.Text(), r.IsError))
+	}
+	for _, b := range attachments(calls, done) {
+		part := genai.NewPartFromText(b.Text)
+		if b.File != nil {
+			part = genai.NewPartFromBytes(b.File.Data, b.File.MediaType)
+		}
+		attached = append(attached, part)
+	}
+	contents := []*genai.Content{genai.NewContentFromParts(results, genai.RoleUser)}
+	if len(attached) > 0 {
+		contents = append(contents, genai.NewContentFromParts(attached, genai.RoleUser))
+	}
+	return contents
 }

@@ -12,32 +12,21 @@ import (
 
 // AskOpenAIModel asks a question and runs the calls of the model until it answers.
 func AskOpenAIModel(ctx context.Context, client openai.Client, tools tool.Tools, model, question string) (answer string, err error) {
-	request := responses.ResponseNewParams{Model: model}
-	request.Input.OfString = openai.String(question)
-	for _, t := range tools.List() {
-		param := responses.FunctionToolParam{Name: t.Name, Description: openai.String(t.Description)}
-		param.Strict = openai.Bool(false) // otherwise all optional arguments become required
-		if err := json.Unmarshal(t.Parameters, &param.Parameters); err != nil {
-			return "", err
-		}
-		request.Tools = append(request.Tools, responses.ToolUnionParam{OfFunction: &param})
+	request, err := openAIRequest(tools, model, question)
+	if err != nil {
+		return "", err
 	}
 	for {
 		response, err := client.Responses.New(ctx, request)
 		if err != nil {
 			return "", err
 		}
-		var results responses.ResponseInputParam
 		calls, err := tool.ParseCalls([]byte(response.RawJSON()))
 		if err != nil {
 			return "", err
 		}
 		done, _ := tool.Run(ctx, tools, calls) // after a cancel, the next request returns the error
-		for i, r := range done {
-			result := responses.ResponseInputItemParamOfFunctionCallOutput(r.Text())
-			result.OfFunctionCallOutput.CallID = openai.String(calls[i].ID)
-			results = append(results, result)
-		}
+		results := openAIResults(calls, done)
 		if len(results) == 0 {
 			return response.OutputText(), nil
 		}
@@ -84,4 +73,41 @@ func plainOpenAI(ctx context.Context, client openai.Client, tools []function, mo
 // AskOpenAI is [AskOpenAIModel] with GPT-6.2 Sol.
 func AskOpenAI(ctx context.Context, client openai.Client, tools tool.Tools, question string) (answer string, err error) {
 	return AskOpenAIModel(ctx, client, tools, openai.ChatModelGPT6_2Sol, question)
+}
+
+// openAIRequest returns the first request, which offers the tools.
+func openAIRequest(tools tool.Tools, model, question string) (responses.ResponseNewParams, error) {
+	request := responses.ResponseNewParams{Model: model}
+	request.Input.OfString = openai.String(question)
+	for _, t := range tools.List() {
+		param := responses.FunctionToolParam{Name: t.Name, Description: openai.String(t.Description)}
+		param.Strict = openai.Bool(false) // otherwise all optional arguments become required
+		if err := json.Unmarshal(t.Parameters, &param.Parameters); err != nil {
+			return request, err
+		}
+		request.Tools = append(request.Tools, responses.ToolUnionParam{OfFunction: &param})
+	}
+	return request, nil
+}
+
+// openAIResults returns the items that answer the calls.
+func openAIResults(calls []tool.Call, done []tool.Result) (results responses.ResponseInputParam) {
+	for i, r := range done {
+		result := responses.ResponseInputItemParamOfFunctionCallOutput(r.Text())
+		result.OfFunctionCallOutput.CallID = openai.String(calls[i].ID)
+		results = append(results, result)
+	}
+	var parts responses.ResponseInputMessageContentListParam
+	for _, b := range attachments(calls, done) {
+		part := responses.ResponseInputContentParamOfInputText(b.Text)
+		if b.File != nil {
+			part = responses.ResponseInputContentParamOfInputImage(responses.ResponseInputImageDetailAuto)
+			part.OfInputImage.ImageURL = openai.String(dataURL(b.File))
+		}
+		parts = append(parts, part)
+	}
+	if len(parts) > 0 {
+		results = append(results, responses.ResponseInputItemParamOfMessage(parts, responses.EasyInputMessageRoleUser))
+	}
+	return results
 }

@@ -4,6 +4,11 @@
 // Each file has the loop twice: as the documentation of the SDK writes it, which runs the calls one by one, and with keywave. At
 // most ten lines differ.
 //
+// The files named *_stream.go have loops that show the text as it comes, also one for OpenAI's chat
+// completions. They run the calls when the stream has ended, and none that it has cut off.
+//
+// All loops with keywave send the images and notes of results to the model.
+//
 // It is a module of its own, because the SDKs take minutes to compile. Copy the loop that you need.
 package sdks
 

@@ -1,0 +1,55 @@
+package sdks
+
+import (
+	"cmp"
+	"context"
+	"io"
+
+	"github.com/anthropics/anthropic-sdk-go"
+
+	"github.com/keywave-go/keywave/tool"
+)
+
+// StreamAnthropic is like [AskAnthropicModel], and passes each piece of text to show as it comes.
+func StreamAnthropic(ctx context.Context, client anthropic.Client, tools tool.Tools, model, question string, show func(text string)) (answer string, err error) {
+	request, err := anthropicRequest(tools, model, question)
+	if err != nil {
+		return "", err
+	}
+	for {
+		message, err := receiveAnthropic(ctx, client, request, show)
+		if err != nil {
+			return "", err
+		}
+		calls, err := tool.ParseCalls([]byte(message.RawJSON()))
+		if err != nil {
+			return "", err
+		}
+		if len(calls) == 0 {
+			return anthropicText(message), nil
+		}
+		done, _ := tool.Run(ctx, tools, calls) // after a cancel, the next request returns the error
+		results := anthropic.NewUserMessage(anthropicResults(calls, done)...)
+		request.Messages = append(request.Messages, message.ToParam(), results)
+	}
+}
+
+// receiveAnthropic streams one message.
+func receiveAnthropic(ctx context.Context, client anthropic.Client, request anthropic.MessageNewParams, show func(string)) (*anthropic.Message, error) {
+	stream := client.Messages.NewStreaming(ctx, request)
+	defer stream.Close()
+	var message anthropic.Message
+	for stream.Next() {
+		event := stream.Current()
+		if err := message.Accumulate(event); err != nil {
+			return nil, err
+		}
+		if event.Delta.Text != "" {
+			show(event.Delta.Text)
+		}
+		if event.Type == "message_stop" { // only now RawJSON has the content
+			return &message, nil
+		}
+	}
+	return nil, cmp.Or(stream.Err(), io.ErrUnexpectedEOF)
+}

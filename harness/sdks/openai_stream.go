@@ -1,0 +1,55 @@
+package sdks
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+
+	"github.com/openai/openai-go/v3"
+	"github.com/openai/openai-go/v3/responses"
+
+	"github.com/keywave-go/keywave/tool"
+)
+
+// StreamOpenAI is like [AskOpenAIModel], and passes each piece of text to show as it comes.
+func StreamOpenAI(ctx context.Context, client openai.Client, tools tool.Tools, model, question string, show func(text string)) (answer string, err error) {
+	request, err := openAIRequest(tools, model, question)
+	if err != nil {
+		return "", err
+	}
+	for {
+		response, err := receiveOpenAI(ctx, client, request, show)
+		if err != nil {
+			return "", err
+		}
+		calls, err := tool.ParseCalls([]byte(response.RawJSON()))
+		if err != nil {
+			return "", err
+		}
+		if len(calls) == 0 {
+			return response.OutputText(), nil
+		}
+		done, _ := tool.Run(ctx, tools, calls) // after a cancel, the next request returns the error
+		request.PreviousResponseID = openai.String(response.ID)
+		request.Input = responses.ResponseNewParamsInputUnion{OfInputItemList: openAIResults(calls, done)}
+	}
+}
+
+// receiveOpenAI streams one response. The last event has all of it.
+func receiveOpenAI(ctx context.Context, client openai.Client, request responses.ResponseNewParams, show func(string)) (*responses.Response, error) {
+	stream := client.Responses.NewStreaming(ctx, request)
+	defer stream.Close()
+	for stream.Next() {
+		event := stream.Current()
+		switch event.Type {
+		case "response.output_text.delta":
+			show(event.AsResponseOutputTextDelta().Delta)
+		case "response.completed", "response.incomplete", "response.failed":
+			return &event.Response, nil
+		case "error":
+			return nil, errors.New(event.AsError().Message)
+		}
+	}
+	return nil, cmp.Or(stream.Err(), io.ErrUnexpectedEOF)
+}
