@@ -60,7 +60,8 @@ type Lease interface {
 	Wait(ctx context.Context) error
 
 	// Blocked returns the last call in the queue that the lease waits for. It returns false if the lease is granted. A domain
-	// that does not know yet returns the zero Block and true.
+	// that does not know yet returns the zero Block and true. One for several processes may return the
+	// running call at the head of the wait instead.
 	Blocked() (Block, bool)
 
 	// Release ends the lease, or takes the call out of the queue. Claims stay taken until the leases of all calls that the

@@ -90,6 +90,7 @@ func (h *holder) awaitLease(ctx context.Context, report func(Wait)) error {
 // reportBlocks reports what the lease waits for. A domain on a server learns that only after a
 // moment, and among processes the call that is in the way can change.
 func (h *holder) reportBlocks(done <-chan struct{}, report func(Wait)) {
+	otherProcess := false
 	for pause := 50 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		select {
 		case <-done:
@@ -102,7 +103,8 @@ func (h *holder) reportBlocks(done <-chan struct{}, report func(Wait)) {
 		}
 		report(Wait{For: WaitDomain, Block: by})
 		known := by != (Block{}) && by.Problem == ""
-		if known && by.Process == 0 {
+		otherProcess = otherProcess || by.Process != 0
+		if known && !otherProcess {
 			return
 		}
 	}

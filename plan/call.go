@@ -46,7 +46,7 @@ func (c Claim) String() string {
 // The zero Call is exclusive: it runs alone. So is a call with an empty key among its claims.
 type Call struct {
 	ConcurrencySafe bool    // the call may overlap calls that it does not conflict with
-	Claims          []Claim // the resources that a safe call uses; ignored if the call is not safe
+	Claims          []Claim // the resources that a safe call uses; planning ignores those of others
 
 	// MakesCalls says that the body only makes other calls, which have claims of their own. Planning ignores it. In a
 	// domain of package exec such a call takes no claims itself.

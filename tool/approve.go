@@ -18,7 +18,7 @@ type scope struct {
 // allowed reports whether an earlier answer allows the call with this scope.
 func (j *job) allowed(name string) bool {
 	s := scope{j.call.Tool, name}
-	if _, ok := j.lane.pipeline.allowed.Load(s); !ok || j.turn == nil || !j.changes() {
+	if _, ok := j.lane.session.allowed.Load(s); !ok || j.turn == nil || !j.changes() {
 		return ok
 	}
 	for ; j != nil; j = j.lane.parent {
@@ -33,7 +33,7 @@ func (j *job) allowed(name string) bool {
 func (j *job) queue(ctx context.Context, q Question) error {
 	j.question = question{Question: q}
 	if j.turn.begun() {
-		j.question = j.lane.pipeline.questions.join(ctx, q)
+		j.question = j.lane.session.questions.join(ctx, q)
 	}
 	return j.observe(ctx, Event{Stage: Waiting, Wait: exec.Wait{For: exec.WaitApproval}})
 }
@@ -50,13 +50,13 @@ func (j *job) Approve(ctx context.Context) bool {
 // ask asks the question of the call and reports whether the call may run. If not, it notes why. An error comes from the
 // observer.
 func (j *job) ask(ctx context.Context) (ok bool, err error) {
-	p, q := j.lane.pipeline, j.question.Question
+	session, q := j.lane.session, j.question.Question
 	defer j.turn.end()
 	if !j.question.joined() {
 		if !j.turn.wait(ctx) {
 			return false, nil
 		}
-		j.question = p.questions.join(ctx, q)
+		j.question = session.questions.join(ctx, q)
 	}
 	for outer := j; outer != nil; outer = jobOf(outer.lane.ctx) {
 		outer.lane.asking.add(1)
@@ -66,28 +66,19 @@ func (j *job) ask(ctx context.Context) (ok bool, err error) {
 		return false, nil
 	}
 	defer j.question.leave()
-	if j.allowed(q.Scope) { // by the answer to a question before this one
+	if j.turn.followsPostponed() { // the questions must keep their order
+		j.postpone()
+		return false, nil
+	}
+	if j.asked.Answer == nil && j.allowed(q.Scope) { // by the answer to a question before this one
 		j.approved = j.call.Tool
 		return true, nil
 	}
-	if p.Approve == nil {
-		j.refuse(ApprovalUnavailable, "nobody can be asked")
-		return false, nil
-	}
-	if err := j.observe(ctx, Event{Stage: Asked, Ask: &q}); err != nil {
+	answer, err := j.answerTo(ctx, q)
+	if answer == nil {
 		return false, err
 	}
-	a, err := safely(func() (Answer, error) { return p.Approve(ctx, q) })
-	if cause := context.Cause(ctx); cause != nil {
-		if errors.Is(cause, context.DeadlineExceeded) {
-			j.refuse(ApprovalUnavailable, cause)
-		}
-		return false, nil
-	}
-	if err != nil {
-		j.refuse(ApprovalUnavailable, err)
-		return false, nil
-	}
+	a := *answer
 	if err := j.observe(ctx, Event{Stage: Answered, Ask: &q, Answer: &a}); err != nil {
 		return false, err
 	}
@@ -99,10 +90,44 @@ func (j *job) ask(ctx context.Context) (ok bool, err error) {
 		return false, nil
 	}
 	if a.Session {
-		p.allowed.Store(scope{j.call.Tool, q.Scope}, nil)
+		session.Allow(j.call.Tool, q.Scope)
 	}
 	j.approved = j.call.Tool
 	return true, nil
+}
+
+// answerTo returns the answer that a resumption has brought, or else asks for one. Without an answer,
+// it notes why the call must not run. An error comes from the observer.
+func (j *job) answerTo(ctx context.Context, q Question) (*Answer, error) {
+	approve := j.lane.pipeline.Approve
+	askedBefore := q.ID == j.asked.ID
+	switch {
+	case askedBefore && j.asked.Answer != nil:
+		return j.asked.Answer, nil
+	case askedBefore:
+		j.postpone()
+		return nil, nil
+	case approve == nil:
+		j.refuse(ApprovalUnavailable, "nobody can be asked")
+		return nil, nil
+	}
+	if err := j.observe(ctx, Event{Stage: Asked, Ask: &q}); err != nil {
+		return nil, err
+	}
+	j.asked = askedQuestion{ID: q.ID, Reason: q.Reason, Scope: q.Scope}
+	a, err := safely(func() (Answer, error) { return approve(ctx, q) })
+	switch cause := context.Cause(ctx); {
+	case errors.Is(cause, context.DeadlineExceeded):
+		j.refuse(ApprovalUnavailable, cause)
+	case cause != nil: // the lane does not run the call
+	case errors.Is(err, ErrPending):
+		j.postpone()
+	case err != nil:
+		j.refuse(ApprovalUnavailable, err)
+	default:
+		j.asked.Answer = &a
+	}
+	return j.asked.Answer, nil
 }
 
 // ask asks about all calls of the message that need it, before the first one starts.
@@ -125,7 +150,7 @@ func (m *message) ask() error {
 // askFirst asks about a call that has no context of its own yet.
 func (j *job) askFirst() error {
 	defer j.turn.end()
-	if j.cancelled.Err() != nil {
+	if j.finished || j.cancelled.Err() != nil {
 		return nil
 	}
 	ctx, cancel := context.WithCancelCause(j.lane.ctx)

@@ -14,10 +14,7 @@ import (
 
 // bind finds the tool of the call and checks the arguments, unless it has done so for the same tool.
 func (c *Invocation) bind(tools Tools, repair bool) {
-	t, _ := safely(func() (*Tool, error) { return tools.Lookup(c.Call.Name), nil })
-	if t != nil && t.bind == nil { // it was not made by New
-		t = nil
-	}
+	t := lookupTool(tools, c.Call.Name)
 	if t == c.Tool && c.bound.run != nil {
 		return
 	}
@@ -41,6 +38,15 @@ func (c *Invocation) bind(tools Tools, repair bool) {
 	if err != nil {
 		c.problems = []string{shorten(fmt.Sprint(err), 400)}
 	}
+}
+
+// lookupTool returns the tool with a name, or nil.
+func lookupTool(tools Tools, name string) *Tool {
+	t, _ := safely(func() (*Tool, error) { return tools.Lookup(name), nil })
+	if t != nil && t.bind == nil { // it was not made by New
+		return nil
+	}
+	return t
 }
 
 // readArguments sets Arguments, if those of the call are an object.
@@ -88,6 +94,9 @@ func (c *Invocation) classify() (plan.Call, error) {
 	return class, nil
 }
 
+// invalid reports whether the call cannot run as the model has written it.
+func (c *Invocation) invalid() bool { return c.bound.run == nil || c.Call.CutOff }
+
 // refusal returns the result of a call that cannot run.
 func (c *Invocation) refusal(tools Tools) Result {
 	switch {
@@ -97,6 +106,8 @@ func (c *Invocation) refusal(tools Tools) Result {
 		r := ended(UnknownTool, c.Call.Name, nil)
 		r.Content[0].Text += " " + known(tools)
 		return r
+	case c.lookupErr != nil:
+		return ended(NotRun, c.Call.Name, c.lookupErr)
 	}
 	r, arguments := ended(InvalidArguments, c.Call.Name, nil), c.Call.Arguments
 	if c.Arguments != nil {

@@ -18,6 +18,7 @@ const (
 	ApprovalRejected    Code = "APPROVAL_REJECTED"    // by the person who was asked
 	ApprovalUnavailable Code = "APPROVAL_UNAVAILABLE" // nobody could be asked, or nobody has answered in time
 	NotRun              Code = "NOT_RUN"              // cancelled, too late, or skipped after a failed call
+	Pending             Code = "PENDING"              // not yet: see [ErrPending]
 )
 
 // The body ran, and may have had an effect.
@@ -35,7 +36,7 @@ const (
 // MayHaveRun reports whether the body of the call may have had an effect.
 func (c Code) MayHaveRun() bool {
 	switch c {
-	case UnknownTool, InvalidArguments, CutOff, Denied, ApprovalRejected, ApprovalUnavailable, NotRun:
+	case UnknownTool, InvalidArguments, CutOff, Denied, ApprovalRejected, ApprovalUnavailable, NotRun, Pending:
 		return false
 	}
 	return true
@@ -50,6 +51,7 @@ var endings = map[Code]string{
 	ApprovalRejected:    "was not run: it needs approval, and was rejected",
 	ApprovalUnavailable: "was not run: it needs approval, and nobody has given it",
 	NotRun:              "was not run",
+	Pending:             "has not run yet: it waits for an approval",
 	Cancelled:           "was cancelled while it ran",
 	TimedOut:            "did not finish in time",
 	Abandoned:           "was cancelled, but did not stop and may still be running",

@@ -32,17 +32,19 @@ func (j *job) changes() bool {
 
 // noteFailure is called when the call has settled. Its commit would be too late: that also waits
 // for unrelated calls, so a dependent call would see it or not by their timing.
-func (j *job) noteFailure() {
+// It returns nil unless the call is a failed change.
+func (j *job) noteFailure() *failure {
 	l := j.lane
 	failed := j.result.IsError || j.failed.Load()
 	if !l.pipeline.SkipDependents || !failed || !j.changes() {
-		return
+		return nil
 	}
 	f := failure{j.index, j.call.Class, cause{j.index, shorten(j.name, 100)}}
 	if j.cause != nil {
 		f.cause = *j.cause
 	}
 	l.failures = slices.Insert(l.failures, l.failuresBefore(j.index), f)
+	return &f
 }
 
 func (l *Lane) failuresBefore(index int) int {
@@ -68,7 +70,7 @@ func (j *job) dependsOn() *cause {
 // blame says why the call is skipped.
 func (j *job) blame() string {
 	number := j.cause.index + 1
-	if j.lane.parent == nil && j.message.seen == j.message.jobs[0].index {
+	if j.lane.parent == nil && j.message.seen == j.message.first {
 		number -= j.message.seen // a model counts the calls of each message from 1
 	}
 	return fmt.Sprintf("it may depend on call %d, %s, which did not succeed", number, j.cause.name)

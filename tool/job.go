@@ -35,6 +35,10 @@ type job struct {
 	approved *Tool                  // a person has allowed the call of this tool
 	refused  atomic.Pointer[Result] // why the body must not run
 
+	asked      askedQuestion // zero: none
+	precedents []precedent   // that the result carries, if the call is pending
+	finished   bool          // before a resumption; the lane has a finishedJob for it
+
 	cancelled context.Context // is done after [Lane.Cancel]; see askFirst
 	cancel    context.CancelCauseFunc
 
@@ -56,99 +60,30 @@ func (j *job) Tool() string { return j.name }
 // Arguments returns the arguments of the call, for [exec.Request].
 func (j *job) Arguments() []byte { return j.call.Arguments }
 
+// Lookup implements the optional method of [exec.Job]. The lane calls it before it classifies a call
+// that has not started, so this is where the call gets its tool.
+func (j *job) Lookup(outdated bool) func(context.Context) {
+	if !j.started {
+		c := *j.call
+		c.bind(j.lane.tools, j.lane.pipeline.RepairArguments)
+		if c.Tool != j.call.Tool {
+			j.setDeadline(&c)
+		}
+		j.call = &c
+	}
+	return j.call.dueLookup(outdated)
+}
+
 // Classify implements [exec.Job].
 func (j *job) Classify() plan.Call {
 	c := *j.call
-	if !j.started {
-		c.bind(j.lane.tools, j.lane.pipeline.RepairArguments)
+	class, err := c.classify()
+	c.Class, c.lookupErr = class, nil
+	if c.bound.lookup != nil {
+		c.lookupErr = err
 	}
-	if c.Tool != j.call.Tool {
-		j.setDeadline(&c)
-	}
-	c.Class, _ = c.classify()
 	j.call = &c
-	return c.Class
-}
-
-// Prepare implements [exec.Job].
-func (j *job) Prepare(ctx context.Context) (exec.Decision, error) {
-	p, waited := j.lane.pipeline, j.started
-	j.started = true
-	if p.AskWhen == AskFirst {
-		if err := j.message.ask(); err != nil {
-			return exec.Refuse, err
-		}
-	}
-	ask, refusal := j.decide(ctx)
-	switch {
-	case refusal != nil:
-		j.refused.Store(refusal)
-		return exec.Refuse, nil
-	case ask == nil:
-		j.turn.end()
-		return exec.Proceed, nil
-	case waited: // the call may hold claims, and an answer can take long
-		j.refuse(Denied, "it needs approval now; call it again")
-		return exec.Refuse, nil
-	}
-	if err := j.queue(ctx, *ask); err != nil {
-		return exec.Refuse, err
-	}
-	if p.AskWhen != AskInOrder || !j.question.joined() { // earlier calls must be able to start
-		return exec.Ask, nil
-	}
-	if ok, err := j.ask(ctx); !ok || err != nil {
-		return exec.Refuse, err
-	}
-	return exec.Proceed, nil
-}
-
-// decide returns a question if a person must allow the call, or a result if the call must not run.
-func (j *job) decide(ctx context.Context) (ask *Question, refusal *Result) {
-	p := j.lane.pipeline
-	deny := func(c Code, reason any) (*Question, *Result) {
-		r := ended(c, j.name, reason)
-		return nil, &r
-	}
-	if refusal := j.refused.Load(); refusal != nil {
-		return nil, refusal
-	}
-	if j.call.bound.run == nil || j.call.Call.CutOff {
-		r := j.call.refusal(j.lane.tools)
-		return nil, &r
-	}
-	if j.cause = j.dependsOn(); j.cause != nil {
-		return deny(NotRun, j.blame())
-	}
-	if j.late != nil && !time.Now().Before(j.call.Deadline) {
-		return deny(NotRun, j.late)
-	}
-	if p.Policy == nil {
-		return nil, nil
-	}
-	v, err := safely(func() (Verdict, error) { return p.Policy(ctx, j.call) })
-	cancelled := ctx.Err() != nil // then the lane does not run the call
-	switch {
-	case cancelled && (errors.Is(err, ctx.Err()) || errors.Is(err, context.Cause(ctx))):
-		return nil, nil
-	case err != nil:
-		return deny(Denied, fmt.Errorf("the policy failed: %w", err))
-	case v.Action == Allow:
-		return nil, nil
-	case v.Action == Fail:
-		return nil, new(certainFailure(j.name, v.Reason))
-	case v.Action != Ask:
-		return deny(Denied, v.Reason)
-	case cancelled || j.approved == j.call.Tool || j.allowed(v.Scope):
-		return nil, nil
-	}
-	return &Question{Call: j.call, Reason: v.Reason, Scope: v.Scope}, nil
-}
-
-// refuse notes why the body must not run.
-func (j *job) refuse(c Code, reason any) {
-	r := ended(c, j.name, reason)
-	j.refused.Store(&r)
+	return class
 }
 
 // Run implements [exec.Job].
@@ -278,7 +213,13 @@ func (j *job) Settled(ctx context.Context, o exec.Outcome) error {
 		j.result = j.failure(o.Err)
 	}
 	j.result.FencingToken = j.token.Load()
-	j.noteFailure()
+	if o.Err != nil && j.result.Code == Pending {
+		j.lane.pending = append(j.lane.pending, pendingClaim{j.index, j.call.Class})
+		j.result.Pending = j.describePending()
+	} else {
+		failure := j.noteFailure()
+		j.notePrecedent(failure)
+	}
 	defer j.turn.end() // a person must see why this call did not run before the next question
 	return j.observe(ctx, Event{Stage: Settled, Result: j.result})
 }
@@ -292,6 +233,8 @@ func (j *job) failure(err error) Result {
 	if abandoned, ok := err.(*exec.AbandonedError); ok { // a call that has not run can have one as its cause
 		return ended(Abandoned, j.name, abandoned.Cause)
 	}
+	// A call that cannot run is exclusive, and the lane can refuse it for that.
+	cannotRun := j.call.invalid() || j.call.lookupErr != nil
 	switch {
 	case j.refused.Load() != nil:
 		return *j.refused.Load()
@@ -299,6 +242,8 @@ func (j *job) failure(err error) Result {
 		return ended(ApprovalUnavailable, j.name, panicked)
 	case !errors.As(err, &notRun):
 		return ended(Panicked, j.name, err)
+	case cannotRun && (errors.Is(notRun, exec.ErrChanged) || errors.Is(notRun, exec.ErrUncovered)):
+		return j.call.refusal(j.lane.tools)
 	case errors.Is(notRun, exec.ErrChanged):
 		return ended(Denied, j.name, fmt.Errorf("%w; call it again", notRun.Cause))
 	case errors.Is(notRun, exec.ErrUncovered), errors.Is(notRun, exec.ErrLeaseEnded):
@@ -317,18 +262,26 @@ func (j *job) Commit(ctx context.Context) error {
 	if j.lane.parent == nil && p.Budget.bounded() { // a program reads values
 		r = j.message.shorten(ctx, j, r)
 	}
+	if r.Pending != nil && len(j.message.precedents) > 0 {
+		r.Pending = j.describePending()
+	}
 	r.FencingToken = j.result.FencingToken
 	j.result = r
 	if err := j.observe(ctx, Event{Stage: Committed, Result: r}); err != nil {
 		return err
 	}
+	j.deliver()
+	return nil
+}
+
+// deliver passes the final result to the host.
+func (j *job) deliver() {
 	j.lane.mu.Lock()
 	delete(j.lane.jobs, j.index)
 	j.lane.mu.Unlock()
 	if j.message.done != nil {
-		j.message.done(j.index, r)
+		j.message.done(j.index, j.result)
 	}
-	return nil
 }
 
 func (j *job) review(ctx context.Context, r Result) Result {

@@ -3,6 +3,7 @@ package tool
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -25,7 +26,8 @@ func Run(ctx context.Context, t Tools, calls []Call, opts ...exec.Option) ([]Res
 	return new(Pipeline).Run(ctx, t, calls, opts...)
 }
 
-// Run is the function [Run] with the functions of the pipeline around each call.
+// Run is the function [Run] with the functions of the pipeline around each call. If a question was
+// postponed, the error is [ErrPending].
 func (p *Pipeline) Run(ctx context.Context, t Tools, calls []Call, opts ...exec.Option) ([]Result, error) {
 	l, err := p.Open(ctx, t, opts...)
 	if err != nil {
@@ -33,15 +35,31 @@ func (p *Pipeline) Run(ctx context.Context, t Tools, calls []Call, opts ...exec.
 	}
 	results := make([]Result, len(calls))
 	_, err = l.Submit(calls, func(i int, r Result) { results[i] = r })
-	err = cmp.Or(err, l.Close())
+	closeErr := l.complete(results)
+	return results, cmp.Or(err, closeErr)
+}
+
+// complete closes a lane with one message, and fills in the results that it has not delivered.
+func (l *Lane) complete(results []Result) error {
+	err := l.Close()
 	for i, j := range l.jobs { // the lane has failed before their commits
-		code := NotRun
-		if j.ran.Load() {
-			code = Withheld
+		switch {
+		case j.finished:
+			results[i] = j.result
+		case j.ran.Load():
+			results[i] = ended(Withheld, j.name, err)
+		default:
+			results[i] = ended(NotRun, j.name, err)
 		}
-		results[i] = ended(code, j.name, err)
 	}
-	return results, err
+	pending := slices.ContainsFunc(results, func(r Result) bool { return r.Pending != nil })
+	switch {
+	case !pending:
+		return err
+	case err == nil:
+		return ErrPending
+	}
+	return errors.Join(err, ErrPending)
 }
 
 // Classify returns how calls may overlap, without running them. If a call is exclusive because something is wrong with it,
@@ -52,10 +70,18 @@ func Classify(t Tools, calls []Call) (classes []plan.Call, errs []error) {
 
 // Classify is the function [Classify] for the arguments as the pipeline repairs them.
 func (p *Pipeline) Classify(t Tools, calls []Call) (classes []plan.Call, errs []error) {
+	return p.ClassifyContext(context.Background(), t, calls)
+}
+
+// ClassifyContext is Classify with the context for [Spec.ClassifyContext].
+func (p *Pipeline) ClassifyContext(ctx context.Context, t Tools, calls []Call) (classes []plan.Call, errs []error) {
 	classes, errs = make([]plan.Call, len(calls)), make([]error, len(calls))
 	for i := range calls {
 		c := Invocation{Call: calls[i]}
 		c.bind(t, p.RepairArguments)
+		if lookup := c.dueLookup(true); lookup != nil {
+			lookup(ctx)
+		}
 		classes[i], errs[i] = c.classify()
 	}
 	return classes, errs
@@ -69,19 +95,21 @@ type Lane struct {
 	ctx      context.Context
 	number   uint64 // see [Event.Message]
 	pipeline *Pipeline
+	session  *Session
 	tools    Tools
 	parent   *job // whose body makes the calls, or nil
 	lane     *exec.Lane
-	asking   stopwatch // runs while a call waits for a person
-	sequence *sequence // of the questions; nil: their order does not matter
-	failures []failure // in the order of the calls; only the goroutine that drives the lane uses them
+	asking   stopwatch      // runs while a call waits for a person
+	sequence *sequence      // of the questions; nil: their order does not matter
+	failures []failure      // in the order of the calls; only the goroutine that drives the lane uses them
+	pending  []pendingClaim // only that goroutine uses them
 
 	mu   sync.Mutex
 	jobs map[int]*job // by their index, until they are committed
 	next int          // the index of the next call
 }
 
-var lanes atomic.Uint64 // the number of the last one
+var lanes, submissions atomic.Uint64 // the number of the last one
 
 // Open returns a Lane. In the body of a call, an empty Pipeline runs the new calls as children of that call: they go through
 // its pipeline, without its Budget, and must be covered by its claims. Any other Pipeline runs them as a message of its own, such
@@ -92,6 +120,9 @@ func (p *Pipeline) Open(ctx context.Context, t Tools, opts ...exec.Option) (*Lan
 		l.parent, l.pipeline = outer, outer.lane.pipeline
 		outer.firstLane.CompareAndSwap(0, l.number)
 		l.number = outer.firstLane.Load()
+		l.session = outer.lane.session
+	} else {
+		l.session = p.sessionOf(ctx)
 	}
 	if l.pipeline.Observe != nil {
 		opts = append(opts[:len(opts):len(opts)], exec.Observe(l.waits))
@@ -125,15 +156,23 @@ func (l *Lane) Submit(calls []Call, done func(i int, r Result)) (first int, err 
 func (l *Lane) SubmitAfter(seen int, calls []Call, done func(i int, r Result)) (first int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	m := &message{done: done, seen: min(seen, l.next), left: l.pipeline.Budget.Message, pending: len(calls)}
+	_, jobs := l.addMessage(seen, calls, done)
+	return l.lane.Submit(jobs...)
+}
+
+// addMessage makes the jobs for calls. It is called with the lock held.
+func (l *Lane) addMessage(seen int, calls []Call, done func(i int, r Result)) (*message, []exec.Job) {
+	m := &message{first: l.next, done: done, seen: min(seen, l.next), left: l.pipeline.Budget.Message, pending: len(calls)}
 	since := l.next
 	if l.parent != nil {
 		since = 0 // a rejection counts for the rest of a program
 	}
+	submission := submissions.Add(1)
 	now, jobs := time.Now(), make([]exec.Job, len(calls))
 	for i, c := range calls {
 		j := &job{
-			lane: l, message: m, index: l.next, made: now, name: c.Name, call: &Invocation{Index: l.next, Call: c},
+			lane: l, message: m, index: l.next, made: now, name: c.Name,
+			call:      &Invocation{Index: l.next, Call: c, Submission: submission},
 			reporting: make(chan struct{}, 1),
 		}
 		j.cancelled, j.cancel = context.WithCancelCause(context.Background())
@@ -146,7 +185,7 @@ func (l *Lane) SubmitAfter(seen int, calls []Call, done func(i int, r Result)) (
 		jobs[i], l.jobs[j.index] = j, j
 		l.next++
 	}
-	return l.lane.Submit(jobs...)
+	return m, jobs
 }
 
 // Cancel cancels one call, see [exec.Lane.CancelCall].
@@ -185,6 +224,9 @@ func (l *Lane) waits(e exec.Event) {
 		e.Wait.Call.Call = by.call.Index // the calls of a body can have several lanes, but are counted together
 	}
 	l.mu.Unlock()
+	if j.finished {
+		return
+	}
 	if err := j.observe(l.ctx, Event{Stage: Waiting, Wait: e.Wait}); err != nil {
 		l.lane.Cancel(err)
 	}
@@ -195,6 +237,9 @@ type message struct {
 	jobs  []*job
 	done  func(i int, r Result) // can be nil
 	asked bool                  // about all of its calls, with AskFirst
+
+	first      int         // the index of its first call in the lane
+	precedents []precedent // that no pending call has taken over
 
 	seen int // how many results of the lane were known when the calls were made
 
@@ -226,6 +271,9 @@ func (p *Pipeline) Finish(ctx context.Context, t Tools, calls []Call, results []
 		}
 		j := &job{lane: l, message: m, made: time.Now(), name: c.Name, call: &Invocation{Index: i, Call: c}, result: r}
 		j.reviewable = results[i].Code == "" || len(results[i].Content) > 0
+		if r.Code == Pending {
+			j.result.Pending, j.reviewable = results[i].Pending, false
+		}
 		j.call.bind(t, p.RepairArguments)
 		if err := j.Commit(context.WithoutCancel(ctx)); err != nil {
 			return nil, fmt.Errorf("finish: call %d: %w", i+1, err)

@@ -14,7 +14,7 @@ import (
 // A Pipeline is what a host puts around calls. The zero Pipeline adds nothing, and all functions are optional. None of them can
 // make other calls fail: a policy that panics denies, a review that panics withholds the result.
 //
-// All functions must be safe for concurrent use, except Approve, which is called for one question at a time. For the calls of one
+// All functions must be safe for concurrent use, except Approve if there is only one session. For the calls of one
 // message, Policy and Review are called one at a time too, but the calls that bodies make go through them meanwhile. The fields
 // must not be changed after the first call, and a Pipeline must not be copied.
 type Pipeline struct {
@@ -23,8 +23,13 @@ type Pipeline struct {
 	Policy func(ctx context.Context, c *Invocation) (Verdict, error)
 
 	// Approve asks a person about a call, if the Policy returns [Ask]. It returns when there is an answer or ctx is done.
-	// Questions are asked one at a time.
+	// The questions of a session are asked one at a time. To answer later, return [ErrPending].
 	Approve func(ctx context.Context, q Question) (Answer, error)
+
+	// Session returns the session of a message. Set it if several people share the Pipeline.
+	// Otherwise the Pipeline is one session: a question waits for those before it, and an answer for
+	// the whole session counts for everybody. If it returns nil, the message is a session by itself.
+	Session func(ctx context.Context) *Session
 
 	// AskWhen says when questions are asked.
 	AskWhen AskWhen
@@ -73,10 +78,9 @@ type Pipeline struct {
 	// error stops all calls of the message, for example because a log cannot be written.
 	Observe func(ctx context.Context, e Event) error
 
-	once      sync.Once
-	run       Handler // the Middleware around the body
-	questions line
-	allowed   sync.Map // keys are of type scope: what an answer has allowed for the session
+	once    sync.Once
+	run     Handler // the Middleware around the body
+	session Session // for all messages, if Session is nil
 }
 
 // handler returns the Middleware around the body.
@@ -102,8 +106,13 @@ type Invocation struct {
 	Class     plan.Call       // how the call may overlap others
 	Deadline  time.Time       // zero: none
 
-	problems []string  // with the arguments
-	bound    boundTool // empty if there is no tool, or if there are problems
+	// Submission is a number, unique in the process, that the calls of one Run or [Lane.Submit]
+	// share. Whoever has made these calls did not know the result of any of them.
+	Submission uint64
+
+	problems  []string  // with the arguments
+	bound     boundTool // empty if there is no tool, or if there are problems
+	lookupErr error     // of its last look-up
 }
 
 // InvocationOf returns the call whose body was given ctx, or nil.
@@ -115,6 +124,9 @@ func InvocationOf(ctx context.Context) *Invocation {
 }
 
 type jobKey struct{}
+
+// CallScoped makes [exec.Detach] hide the job.
+func (jobKey) CallScoped() {}
 
 func jobOf(ctx context.Context) *job {
 	j, _ := ctx.Value(jobKey{}).(*job)
@@ -149,6 +161,7 @@ type Question struct {
 	Call   *Invocation
 	Reason string
 	Scope  string
+	ID     string // unique; names the question in [Resumption.Answers]
 }
 
 // An Answer is the answer to a [Question]. The zero Answer rejects the call.

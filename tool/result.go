@@ -19,6 +19,9 @@ type Result struct {
 	// EndsTurn says that the turn of the agent ends with this result.
 	EndsTurn bool `json:"endsTurn,omitempty"`
 
+	// Pending is set with the code [Pending].
+	Pending *PendingCall `json:"pending,omitempty"`
+
 	// FencingToken is that of the call, see [exec.FencingToken]. It is 0 if no domain was used, or if the body has not run.
 	FencingToken uint64 `json:"fencingToken,omitempty,string"` // a string, because JavaScript rounds large numbers
 }
@@ -114,6 +117,7 @@ func resultOf(out any) (Result, error) {
 // clean returns a copy of the result with valid text and JSON, so that every reader and every log sees the same. It adds what
 // is missing: the text of a code, and the tool as the source of notes.
 func (r Result) clean(tool string) (Result, error) {
+	r.Pending = nil // a tool or a review cannot postpone a call
 	if r.Code != "" {
 		r.IsError = true
 		if len(r.Content) == 0 {

@@ -14,10 +14,11 @@ import (
 // A call that waits for its turn holds neither a permit nor a lease. Only the admission can hold
 // an earlier call back for it, and [Lane.breakCycles] ends such a wait.
 type sequence struct {
-	mu      sync.Mutex
-	added   int
-	open    []*turn  // from the first one that has not ended
-	answers []answer // rejections, and answers for the session
+	mu        sync.Mutex
+	added     int
+	open      []*turn  // from the first one that has not ended
+	answers   []answer // rejections, and answers for the session
+	postponed *turn    // the first one whose answer comes later, or nil
 }
 
 type answer struct {
@@ -105,6 +106,42 @@ func (t *turn) end() {
 	t.advance()
 }
 
+// postpone notes that it stays undecided whether the call may run.
+func (t *turn) postpone() {
+	if t == nil {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.postponed == nil || t.number < t.postponed.number {
+		t.postponed = t
+	}
+}
+
+func (t *turn) followsPostponed() bool {
+	if t == nil {
+		return false
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.postponed != nil && t.postponed.number < t.number
+}
+
+// storedAnswers returns what record has kept for this turn.
+func (t *turn) storedAnswers() (stored []storedAnswer) {
+	if t == nil {
+		return nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, a := range t.answers {
+		if a.turn == t.number {
+			stored = append(stored, storedAnswer{Tool: a.scope.tool.Name, Scope: a.scope.name, Allow: a.allow})
+		}
+	}
+	return stored
+}
+
 // record keeps an answer that matters to later calls.
 func (t *turn) record(s scope, a Answer) {
 	if t == nil || a.Allow && !a.Session {
@@ -118,7 +155,7 @@ func (t *turn) record(s scope, a Answer) {
 // allows reports whether an answer for the session still counts for a change. It is not known if
 // the sequence has no answer that matters.
 func (t *turn) allows(s scope) (allowed, known bool) {
-	if !t.begun() { // an earlier call may yet be rejected
+	if !t.begun() || t.followsPostponed() { // an earlier call may yet be rejected
 		return false, true
 	}
 	t.mu.Lock()

@@ -53,6 +53,20 @@ type Spec[In, Out any] struct {
 	// with. Package tool/tooltest finds such mistakes.
 	Classify func(in In) (plan.Call, error)
 
+	// ClassifyContext is used in place of Classify if the claims depend on the context, or need a
+	// look-up such as a query for the customer of an order. It may be slow, and must return when ctx
+	// is done. The same rules hold: claim what you have looked at, here the order. It is called
+	//
+	//   - when the message comes, for several calls at the same time;
+	//   - again if a call of the message has since written something that this one claims;
+	//   - in a domain, once more when the call holds its claims, because another session may have
+	//     changed the answer. If it then needs other claims, the call is [Denied] and can be made again.
+	//
+	// Only that last look-up can delay other sessions, and only their conflicting calls. After an
+	// error, the call waits for all earlier calls, which may create what it looks for. If the error
+	// remains, the call is [NotRun], and the model reads the error.
+	ClassifyContext func(ctx context.Context, in In) (plan.Call, error)
+
 	// ReadOnly says that no call changes anything. It matters only to [Pipeline.SkipDependents],
 	// which otherwise takes a call for a change if it cannot be classified.
 	ReadOnly bool
@@ -119,6 +133,7 @@ type Tool struct {
 // A boundTool is a tool with the arguments of a call.
 type boundTool struct {
 	classify func() (plan.Call, error)             // nil: the call is exclusive
+	lookup   *lookup                               // nil: classify needs none
 	run      func(context.Context) (Result, error) // the body
 	shorten  func(r Result, room int) []Block      // can be nil, and can return nil
 }
@@ -139,6 +154,8 @@ func New[In, Out any](s Spec[In, Out]) (*Tool, error) {
 		return fail("providers accept names of 1 to 64 letters, digits, _ and -")
 	case s.Run == nil:
 		return fail("Run is missing")
+	case s.Classify != nil && s.ClassifyContext != nil:
+		return fail("set Classify or ClassifyContext, not both")
 	case s.Timeout < 0:
 		return fail("Timeout is %v: it must not be negative", s.Timeout)
 	case s.RunTimeout < 0:
@@ -178,6 +195,10 @@ func New[In, Out any](s Spec[In, Out]) (*Tool, error) {
 func (s *Spec[In, Out]) with(in In) (b boundTool) {
 	if s.Classify != nil {
 		b.classify = func() (plan.Call, error) { return s.Classify(in) }
+	}
+	if s.ClassifyContext != nil {
+		b.lookup = &lookup{classify: func(ctx context.Context) (plan.Call, error) { return s.ClassifyContext(ctx, in) }}
+		b.classify = b.lookup.result
 	}
 	var last *atomic.Pointer[Out] // middleware can run a body several times at once
 	if s.Shorten != nil {

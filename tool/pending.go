@@ -1,0 +1,148 @@
+package tool
+
+import (
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/keywave-go/keywave/plan"
+)
+
+// ErrPending says that an answer comes later, possibly to another process. [Pipeline.Approve]
+// returns it to postpone a question. That call and the later calls that must follow it get the code
+// [Pending], and the others finish. [Pipeline.Run] then returns all results and ErrPending, and
+// holds nothing. Store the calls and the results, and go on with [Pipeline.Resume].
+//
+// A call that a body makes, such as that of a program, cannot be postponed, because the body cannot
+// be stored. It ends with [ApprovalUnavailable].
+var ErrPending = errors.New("a call waits for an approval")
+
+// A PendingCall describes a call with the code [Pending].
+type PendingCall struct {
+	// Question is the [Question.ID] that waits for an answer. It is empty if the call only waits
+	// for an earlier one.
+	Question string `json:"question,omitempty"`
+	Reason   string `json:"reason,omitempty"` // of the question
+	Scope    string `json:"scope,omitempty"`  // of the question
+
+	// State is what [Pipeline.Resume] must know about the message so far. Store it unchanged.
+	State json.RawMessage `json:"state,omitempty"`
+}
+
+// pendingState is the content of [PendingCall.State]. Hosts store it: only add to it.
+type pendingState struct {
+	Answered *askedQuestion `json:"answered,omitempty"` // while the call must wait for another one
+
+	// Each precedent of the message is in the state of one pending call.
+	Precedents []precedent `json:"precedents,omitempty"`
+}
+
+// An askedQuestion is the last question about a call.
+type askedQuestion struct {
+	ID     string  `json:"id"`
+	Reason string  `json:"reason,omitempty"`
+	Scope  string  `json:"scope,omitempty"`
+	Answer *Answer `json:"answer,omitempty"` // nil: it is open
+}
+
+func (q *askedQuestion) rejected() bool { return q.Answer != nil && !q.Answer.Allow }
+
+// A precedent is what a finished call means for later ones under [Pipeline.SkipDependents].
+type precedent struct {
+	Call    int            `json:"call"` // its index in the message
+	Failure *storedFailure `json:"failure,omitempty"`
+	Answers []storedAnswer `json:"answers,omitempty"` // see sequence.answers
+}
+
+type storedFailure struct {
+	Class     plan.Call `json:"class"`
+	Cause     int       `json:"cause"`
+	CauseTool string    `json:"causeTool"`
+}
+
+type storedAnswer struct {
+	Tool  string `json:"tool"`
+	Scope string `json:"scope,omitempty"`
+	Allow bool   `json:"allow,omitempty"`
+}
+
+// questionID returns the ID for a question about the call: that of the last question if this is the
+// same one, and otherwise a new one.
+func (j *job) questionID(scope string) string {
+	nonce, _, _ := strings.Cut(j.asked.ID, "-")
+	if nonce != "" && j.asked.ID == j.boundID(nonce, scope) {
+		return j.asked.ID
+	}
+	return j.boundID(rand.Text(), scope)
+}
+
+// boundID returns an ID that fits only this call. The nonce tells equal messages apart.
+func (j *job) boundID(nonce, scope string) string {
+	h := sha256.New()
+	fmt.Fprintf(h, "%s %d %q %q ", nonce, j.index-j.message.first, j.name, scope)
+	h.Write(j.call.Arguments)
+	return fmt.Sprintf("%s-%x", nonce, h.Sum(nil)[:16])
+}
+
+// postpone makes the call pending.
+func (j *job) postpone() {
+	if j.lane.parent != nil {
+		j.refuse(ApprovalUnavailable, "a call that a tool or a program makes cannot wait for a later answer; "+
+			"call it directly")
+		return
+	}
+	j.turn.postpone()
+	j.refuse(Pending, nil)
+}
+
+// A pendingClaim is what a pending call will use.
+type pendingClaim struct {
+	index int
+	class plan.Call
+}
+
+// followsPending reports whether the call must wait for a pending one. A call is prepared when all
+// earlier calls that it conflicts with have settled, so these are known.
+func (j *job) followsPending() bool {
+	class := j.call.Class
+	if j.call.invalid() { // only a call that replaces tools can change that
+		class = plan.Free()
+	}
+	return slices.ContainsFunc(j.lane.pending, func(p pendingClaim) bool {
+		return p.index < j.index && plan.Conflict(p.class, class)
+	})
+}
+
+// notePrecedent keeps what a pending call of the message would have to know of this finished one.
+func (j *job) notePrecedent(f *failure) {
+	m := j.message
+	p := precedent{Call: j.index - m.first, Answers: j.turn.storedAnswers()}
+	if f != nil {
+		p.Failure = &storedFailure{Class: f.class, Cause: f.cause.index - m.first, CauseTool: f.cause.name}
+	}
+	if p.Failure != nil || p.Answers != nil {
+		m.precedents = append(m.precedents, p)
+	}
+}
+
+// describePending returns the description of a pending call. It takes over the precedents that no
+// other call has taken. At the commit, those of all earlier calls are known.
+func (j *job) describePending() *PendingCall {
+	j.precedents = append(j.precedents, j.message.precedents...)
+	j.message.precedents = nil
+
+	p, state := new(PendingCall), pendingState{Precedents: j.precedents}
+	if j.asked.Answer == nil {
+		p.Question, p.Reason, p.Scope = j.asked.ID, j.asked.Reason, j.asked.Scope
+	} else {
+		state.Answered = &j.asked
+	}
+	if state.Answered != nil || state.Precedents != nil {
+		p.State, _ = json.Marshal(state) // it has only texts, numbers and booleans
+	}
+	return p
+}

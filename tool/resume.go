@@ -1,0 +1,187 @@
+package tool
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
+)
+
+// ErrNoQuestion says that an answer fits no open question, for example because it came twice.
+var ErrNoQuestion = errors.New("no such question is open")
+
+// A Resumption is a message that has ended with [ErrPending], and the answers that have come since.
+type Resumption struct {
+	Calls   []Call
+	Results []Result          // one for each call, as Run or the last Resume has returned them
+	Answers map[string]Answer // by [Question.ID]; the other questions stay open
+
+	// Take makes sure that only one process goes on with the message. It is required, and is called
+	// before anything runs. It must replace the stored results with the given ones in one atomic
+	// step, and fail if they have changed since they were read:
+	//
+	//	UPDATE messages SET results = $new WHERE id = $id AND results = $old
+	//
+	// In the given results, each pending call is [Interrupted]. If the process dies before it has
+	// stored what Resume returns, they are what the model should get, and no call runs twice.
+	Take func(ctx context.Context, interrupted []Result) error
+}
+
+// Resume runs the pending calls of a message, and returns the results of all its calls as
+// [Pipeline.Run] does. If some are pending again, the error is [ErrPending]. If it returns no
+// results, as with [ErrNoQuestion] or an error of Take, nothing has run.
+//
+// The calls are classified again, and the policy decides again first: it can still deny a call that
+// a person has allowed. An approval counts only for the tool, the arguments and the scope of its
+// question. If these have changed, Approve gets a new question. A rejection always counts.
+//
+// Calls that had finished keep their results, so Review and Budget have seen them before the
+// pending ones. [Spec.Timeout] counts from Resume. Other sessions may have changed anything meanwhile.
+func (p *Pipeline) Resume(ctx context.Context, t Tools, r Resumption, opts ...exec.Option) ([]Result, error) {
+	l, err := p.Open(ctx, t, opts...)
+	if err != nil {
+		return nil, err
+	}
+	results := make([]Result, len(r.Calls))
+	err = l.Resume(r, func(i int, r Result) { results[i] = r })
+	if err != nil {
+		_ = l.Close() // it has no calls
+		return nil, err
+	}
+	err = l.complete(results)
+	return results, err
+}
+
+// Resume is [Pipeline.Resume] in the manner of [Lane.Submit], and must be the first use of the lane.
+// done is called for all calls of the message, but the observer sees only the pending ones.
+func (l *Lane) Resume(r Resumption, done func(i int, r Result)) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.next > 0 {
+		return errors.New("resume: the lane has calls already")
+	}
+	asked, precedents, err := r.read()
+	if err != nil {
+		return fmt.Errorf("resume: %w", err)
+	}
+	if err := context.Cause(l.ctx); err != nil { // the calls would end as not run, for good
+		return fmt.Errorf("resume: %w", err)
+	}
+	if err := r.Take(l.ctx, r.interrupted()); err != nil {
+		return fmt.Errorf("resume: %w", err)
+	}
+
+	m, jobs := l.addMessage(0, r.Calls, done)
+	for i, j := range m.jobs {
+		if r.Results[i].Code == Pending {
+			j.asked = asked[i]
+			continue
+		}
+		j.finished, j.result = true, r.Results[i]
+		j.turn.end()
+		m.spend(&l.pipeline.Budget, j.result)
+		jobs[i] = finishedJob{j}
+	}
+	m.precedents = precedents
+	for _, p := range precedents {
+		m.jobs[p.Call].restore(p)
+	}
+	_, err = l.lane.Submit(jobs...)
+	return err
+}
+
+// read checks the resumption. It returns the last question about each call, with its answer.
+func (r *Resumption) read() (asked []askedQuestion, precedents []precedent, err error) {
+	if r.Take == nil {
+		return nil, nil, errors.New("the function Take is missing")
+	}
+	if len(r.Results) != len(r.Calls) {
+		return nil, nil, fmt.Errorf("%d calls have %d results", len(r.Calls), len(r.Results))
+	}
+	asked = make([]askedQuestion, len(r.Calls))
+	open := map[string]*askedQuestion{}
+	for i, result := range r.Results {
+		if result.Code != Pending {
+			continue
+		}
+		p := result.Pending
+		state, err := p.readState(len(r.Calls))
+		if err != nil {
+			return nil, nil, fmt.Errorf("result %d was not stored as it was returned: %w", i+1, err)
+		}
+		precedents = append(precedents, state.Precedents...)
+		switch {
+		case p.Question != "":
+			asked[i] = askedQuestion{ID: p.Question, Reason: p.Reason, Scope: p.Scope}
+			open[p.Question] = &asked[i]
+		case state.Answered != nil:
+			asked[i] = *state.Answered
+		}
+	}
+	for id, answer := range r.Answers {
+		if open[id] == nil {
+			return nil, nil, fmt.Errorf("%w: %q", ErrNoQuestion, shorten(id, 100))
+		}
+		open[id].Answer = &answer
+	}
+	slices.SortFunc(precedents, func(a, b precedent) int { return a.Call - b.Call })
+	return asked, precedents, nil
+}
+
+func (p *PendingCall) readState(calls int) (state pendingState, err error) {
+	if p == nil {
+		return state, errors.New("its field Pending is missing")
+	}
+	if len(p.State) == 0 {
+		return state, nil
+	}
+	if err := json.Unmarshal(p.State, &state); err != nil {
+		return state, err
+	}
+	for _, precedent := range state.Precedents {
+		if precedent.Call < 0 || precedent.Call >= calls {
+			return state, fmt.Errorf("it names call %d of %d", precedent.Call+1, calls)
+		}
+	}
+	return state, nil
+}
+
+// interrupted returns the results that hold if the process ends during the resumption.
+func (r *Resumption) interrupted() []Result {
+	results := slices.Clone(r.Results)
+	for i, result := range results {
+		if result.Code == Pending {
+			results[i] = ended(Interrupted, r.Calls[i].Name, nil)
+		}
+	}
+	return results
+}
+
+// restore tells the lane what a finished call means for later ones.
+func (j *job) restore(p precedent) {
+	l := j.lane
+	if f := p.Failure; f != nil {
+		l.failures = append(l.failures, failure{p.Call, f.Class, cause{f.Cause, f.CauseTool}})
+	}
+	for _, a := range p.Answers {
+		j.turn.record(scope{lookupTool(l.tools, a.Tool), a.Scope}, Answer{Allow: a.Allow, Session: true})
+	}
+}
+
+// A finishedJob stands in for a call that has its result, so that the others keep their indexes.
+type finishedJob struct{ job *job }
+
+func (finishedJob) Classify() plan.Call                            { return plan.Free() }
+func (finishedJob) Prepare(context.Context) (exec.Decision, error) { return exec.Refuse, nil }
+func (finishedJob) Approve(context.Context) bool                   { return false }
+func (finishedJob) Run(context.Context) exec.Outcome               { return exec.Outcome{} }
+func (finishedJob) Settled(context.Context, exec.Outcome) error    { return nil }
+
+func (f finishedJob) Commit(context.Context) error {
+	f.job.deliver()
+	return nil
+}
