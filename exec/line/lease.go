@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
 )
 
 // A lease is a request of this host that takes claims. The lock of the domain guards the fields
@@ -16,9 +17,9 @@ type lease struct {
 	lose    context.CancelFunc
 	granted chan struct{} // closed when the lease is granted
 
-	token  uint64     // 0: not granted
-	place  uint64     // 0: not in the log yet
-	queued exec.Lease // in the queue of all hosts; nil: not there yet
+	token  uint64              // 0: not granted
+	place  uint64              // 0: not in the log yet
+	queued *plan.Entry[origin] // in the queue of all hosts; nil: not there yet
 }
 
 func (l *lease) Wait(ctx context.Context) error {
@@ -38,8 +39,10 @@ func (l *lease) Blocked() (exec.Block, bool) {
 	if l.token != 0 {
 		return exec.Block{}, false
 	}
-	if l.queued != nil && l.domain.problem == "" {
-		b, _ := l.queued.Blocked()
+	if l.queued != nil && l.queued.Waits() && l.domain.problem == "" {
+		by := l.queued.Blocker()
+		b := exec.Block{By: by.Value.by}
+		b.Mine, b.Other, _ = plan.Overlap(l.queued.Call, by.Call)
 		return b, true
 	}
 	return exec.Block{Problem: l.domain.problem}, true
@@ -52,7 +55,7 @@ func (l *lease) Release() {
 	defer d.mu.Unlock()
 	d.own = slices.DeleteFunc(d.own, func(other *lease) bool { return other == l })
 	if l.queued != nil {
-		l.queued.Release()
+		d.queue.Remove(l.queued)
 	}
 	d.change()
 	d.grant()

@@ -5,11 +5,13 @@
 //	defer domain.Close(ctx)
 //	results, err := tool.Run(ctx, tools, calls, exec.In(domain))
 //
+// For many domains of which most are idle, use a [Set].
+//
 // # How it works
 //
 // A host that wants to run a call writes its claims to the log, and reads what others have written. So all hosts see the
-// same requests in the same order. Each one puts them into a domain in its own memory, and starts its call when that
-// domain says so. A host that has not read everything yet starts its calls late, never early. The log knows nothing of
+// same requests in the same order. Each one puts them into a queue in its own memory, and starts its call when that
+// queue says so. A host that has not read everything yet starts its calls late, never early. The log knows nothing of
 // claims: what conflicts is decided by the same code as on one machine.
 //
 // A call waits for one write to the log. The calls that its body makes do not need the log, which stays short: it keeps one
@@ -51,6 +53,7 @@ import (
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/exec/internal/nested"
+	"github.com/keywave-go/keywave/plan"
 )
 
 // An Option is an option of [NewDomain].
@@ -65,12 +68,14 @@ type Domain struct {
 	leaseTime time.Duration
 	ctx       context.Context // is done when run ends, or has to
 	stop      context.CancelFunc
-	ended     chan struct{} // closed when run returns
+	ended     chan struct{} // closed when run has returned for good
+	unload    *time.Timer   // removes it from its Set; nil: it is in none
 
 	mu      sync.Mutex
 	own     []*lease    // the requests of this host that have not ended, in order
 	changed bool        // own has changed since it was last written to the log
 	closed  bool        // no more requests come
+	running bool        // run was started, and has not stopped for lack of work
 	wake    func()      // ends a pause of run
 	expiry  *time.Timer // calls expire
 	problem string      // why the log cannot be reached
@@ -85,7 +90,13 @@ type view struct {
 	confirmed time.Time // when that was sent
 	after     uint64    // the number of the last entry that was read
 	hosts     map[string]*host
-	queue     exec.Domain // the requests of all hosts
+	queue     plan.Queue[origin] // the requests of all hosts
+}
+
+// An origin says where a request in the queue comes from.
+type origin struct {
+	host string
+	by   exec.Caller
 }
 
 // A host is another process, or this one.
@@ -93,7 +104,7 @@ type host struct {
 	entry     uint64    // the number of its last entry
 	read      time.Time // when that was read
 	leaseTime time.Duration
-	places    map[uint64]exec.Lease // its requests in the queue
+	places    map[uint64]*plan.Entry[origin] // its requests in the queue
 }
 
 // A state is the data of a [Record].
@@ -117,20 +128,36 @@ const (
 // NewDomain returns a [Domain], which must be closed. It reads the log also while this host has no requests, so that the next one
 // need not wait for a host that has ended long before.
 func NewDomain(log Log, opts ...Option) *Domain {
+	d := newDomain(log, opts)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.start()
+	return d
+}
+
+func newDomain(log Log, opts []Option) *Domain {
 	d := &Domain{log: log, leaseTime: 15 * time.Second, ended: make(chan struct{}), wake: func() {}}
 	for _, opt := range opts {
 		opt(d)
 	}
 	d.ctx, d.stop = context.WithCancel(context.Background())
 	d.join()
+	return d
+}
+
+// start starts run unless it is running.
+func (d *Domain) start() {
+	if d.running {
+		return
+	}
+	d.running = true
 	d.expiry = time.AfterFunc(d.leaseTime/16, d.expire)
 	go d.run()
-	return d
 }
 
 // join gives this host a new name, so that it starts without an entry in the log.
 func (d *Domain) join() {
-	d.view = view{host: rand.Text(), hosts: map[string]*host{}, queue: exec.NewDomain()}
+	d.view = view{host: rand.Text(), hosts: map[string]*host{}}
 	for _, l := range d.own {
 		l.place, l.queued = 0, nil
 	}
@@ -163,6 +190,7 @@ func (d *Domain) take(r exec.Request) (nested.Claims, error) {
 func (d *Domain) Close(ctx context.Context) error {
 	d.mu.Lock()
 	d.closed = true
+	d.start()
 	d.wake()
 	d.mu.Unlock()
 	select {
@@ -178,28 +206,34 @@ func (d *Domain) Close(ctx context.Context) error {
 // change makes run send the requests of this host.
 func (d *Domain) change() {
 	d.changed = true
+	d.start()
 	d.wake()
 }
 
-// run exchanges messages with the log until the domain is closed.
+// run exchanges messages with the log until the domain is closed, or idle in a Set.
 func (d *Domain) run() {
-	defer close(d.ended)
 	for {
 		m, ok := d.next()
 		if !ok {
+			close(d.ended)
 			return
 		}
 		for !d.exchange(m) && m.writes && d.ctx.Err() == nil {
-			d.sleep(d.ctx)
+			sleep(d.ctx, d.retryDelay())
+		}
+		if d.stopIfIdle() {
+			return
 		}
 		d.pause()
 	}
 }
 
-// sleep waits before the log is tried again.
-func (d *Domain) sleep(ctx context.Context) {
+// retryDelay is the time before the log is tried again.
+func (d *Domain) retryDelay() time.Duration { return d.leaseTime / 64 }
+
+func sleep(ctx context.Context, delay time.Duration) {
 	select {
-	case <-time.After(d.leaseTime / 64):
+	case <-time.After(delay):
 	case <-ctx.Done():
 	}
 }
@@ -310,23 +344,25 @@ func place(entry uint64, index int) uint64 { return entry<<indexBits + uint64(in
 func (d *Domain) update(entries []Entry, states []state) {
 	type arrival struct {
 		request
-		host *host
+		host string
 	}
 	var arrivals []arrival
 	for i, e := range entries {
 		before := d.hosts[e.Host]
-		h := &host{entry: e.Seq, read: time.Now(), leaseTime: states[i].LeaseTime, places: map[uint64]exec.Lease{}}
+		h := &host{entry: e.Seq, read: time.Now(), leaseTime: states[i].LeaseTime, places: map[uint64]*plan.Entry[origin]{}}
 		for j, r := range states[i].Requests {
 			r.Place = cmp.Or(r.Place, place(e.Seq, j))
 			if before != nil && before.places[r.Place] != nil {
 				h.places[r.Place] = before.places[r.Place]
 				delete(before.places, r.Place)
 			} else {
-				arrivals = append(arrivals, arrival{r, h})
+				arrivals = append(arrivals, arrival{r, e.Host})
 			}
 		}
 		if before != nil {
-			before.release()
+			for _, ended := range before.places {
+				d.queue.Remove(ended)
+			}
 		}
 		d.hosts[e.Host] = h
 		if len(e.Data) == 0 {
@@ -336,14 +372,7 @@ func (d *Domain) update(entries []Entry, states []state) {
 	}
 	slices.SortFunc(arrivals, func(a, b arrival) int { return cmp.Compare(a.Place, b.Place) })
 	for _, a := range arrivals {
-		a.host.places[a.Place], _ = d.queue.Enqueue(a.Request)
-	}
-}
-
-// release takes all requests of the host out of the queue.
-func (h *host) release() {
-	for _, l := range h.places {
-		l.Release()
+		d.hosts[a.host].places[a.Place] = d.queue.Add(a.Call, origin{a.host, a.By})
 	}
 }
 
@@ -368,12 +397,44 @@ func (d *Domain) pause() {
 	d.wake = cancel
 	after := d.after
 	waits := slices.ContainsFunc(d.own, func(l *lease) bool { return l.token == 0 })
+	delay := time.Duration(d.handovers()) * handoverTime
 	d.mu.Unlock()
 	if !waits {
 		<-ctx.Done()
-	} else if d.log.Wait(ctx, after) != nil {
-		d.sleep(ctx)
+		return
 	}
+	sleep(ctx, delay)
+	if d.log.Wait(ctx, after) != nil {
+		sleep(ctx, d.retryDelay())
+	}
+}
+
+// If every waiting host read every change, a queue would get slower as it grows. So a host does not
+// read for as long as the hosts before it need at least to pass the claims on.
+const (
+	handoverTime = 4 * time.Millisecond // a write to the log and a read
+	maxHandovers = 128
+)
+
+// handovers returns how often claims must pass between hosts before a request of this one is next.
+func (d *Domain) handovers() int {
+	fewest := maxHandovers
+	for _, l := range d.own {
+		if l.token != 0 {
+			continue
+		}
+		if l.queued == nil || !l.queued.Waits() {
+			return 0
+		}
+		count := 0
+		for e := l.queued.Blocker(); e.Waits() && count < fewest; e = e.Blocker() {
+			if e.Value.host != e.Blocker().Value.host {
+				count++
+			}
+		}
+		fewest = count
+	}
+	return fewest
 }
 
 // grant grants the requests of this host that need not wait any more, unless its view may be out of date.
@@ -385,7 +446,7 @@ func (d *Domain) grant() {
 		if l.token != 0 || l.queued == nil {
 			continue
 		}
-		if _, blocked := l.queued.Blocked(); !blocked {
+		if !l.queued.Waits() {
 			l.token = l.place
 			close(l.granted)
 		}
@@ -403,7 +464,7 @@ func (d *Domain) expired() bool {
 func (d *Domain) expire() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.ctx.Err() != nil {
+	if d.ctx.Err() != nil || !d.running {
 		return
 	}
 	d.expiry.Reset(d.leaseTime / 16)
