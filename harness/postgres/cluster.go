@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -25,13 +26,20 @@ const DefaultLease = 15 * time.Second
 // A Cluster is what the hosts share that use one database: domains, and the sessions of agents. Its methods are safe for
 // concurrent use.
 type Cluster struct {
-	pool   *pgxpool.Pool // for sessions
-	leases *pgxpool.Pool // for domains, which must not wait for the long statements of sessions
-	lease  time.Duration
-	name   string // of this process, for others
+	pool    *pgxpool.Pool // for sessions
+	leases  *pgxpool.Pool // for domains, which must not wait for the long statements of sessions
+	lease   time.Duration
+	name    string // of this process, for others
+	options Options
 
-	mu      sync.Mutex
-	domains map[string]*line.Domain
+	domains      *line.Set
+	usesDomains  atomic.Bool
+	watchers     sync.WaitGroup
+	stopWatching context.CancelFunc
+
+	mu           sync.Mutex
+	inboxes      map[chan struct{}]string // see watchInbox
+	reportedFull time.Time
 }
 
 // Open connects to a database with a URL such as "postgres://user:password@host/database". All hosts need the same URL. It can
@@ -39,15 +47,22 @@ type Cluster struct {
 //
 // The tables are in the schema "keywave". Open creates them, or brings them up to date.
 func Open(ctx context.Context, url string) (*Cluster, error) {
-	c := &Cluster{lease: DefaultLease, domains: map[string]*line.Domain{}}
+	return OpenWith(ctx, url, Options{})
+}
+
+// OpenWith is [Open] with options.
+func OpenWith(ctx context.Context, url string, options Options) (*Cluster, error) {
+	c := &Cluster{lease: DefaultLease, options: options, inboxes: map[chan struct{}]string{}}
 	if err := c.open(ctx, url); err != nil {
 		return nil, fmt.Errorf("open cluster: %w", err)
 	}
+	c.domains = line.NewSet(c.logOf, line.LeaseTime(c.lease))
+	c.startWatching()
 	return c, nil
 }
 
 func (c *Cluster) open(ctx context.Context, url string) error {
-	config, err := pgxpool.ParseConfig(url)
+	config, err := c.options.poolConfig(url)
 	if err != nil {
 		return err
 	}
@@ -75,11 +90,17 @@ func (c *Cluster) open(ctx context.Context, url string) error {
 	if c.leases, err = pgxpool.NewWithConfig(ctx, config.Copy()); err != nil {
 		return err
 	}
-	if err = c.migrate(ctx); err == nil {
+	if c.options.OnFull != nil {
+		err = c.awaitRoom(ctx)
+	}
+	if err == nil {
+		err = c.migrate(ctx)
+	}
+	if err == nil {
 		err = c.tidy(ctx)
 	}
 	if err != nil {
-		c.Close()
+		c.closePools()
 	}
 	return err
 }
@@ -95,7 +116,7 @@ const retryDelay = 50 * time.Millisecond
 // possible to repeat it.
 func (c *Cluster) retry(ctx context.Context, f func(ctx context.Context) error) error {
 	for limit := c.lease / 4; ; {
-		err := try(ctx, c.pool, limit, f)
+		err := c.try(ctx, c.pool, limit, f)
 		if err == nil || !temporary(err) {
 			return err
 		}
@@ -112,12 +133,15 @@ func (c *Cluster) retry(ctx context.Context, f func(ctx context.Context) error) 
 
 // try calls f once, with a time limit. A network that drops packets reports no error: if the time is up, no other connection is
 // used again either.
-func try(ctx context.Context, pool *pgxpool.Pool, limit time.Duration, f func(ctx context.Context) error) error {
+func (c *Cluster) try(ctx context.Context, pool *pgxpool.Pool, limit time.Duration, f func(ctx context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	err := f(ctx)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		pool.Reset()
+	}
+	if isFull(err) {
+		c.reportFull(err)
 	}
 	return err
 }
@@ -141,32 +165,27 @@ func (c *Cluster) LeaseTime() time.Duration { return c.lease }
 
 // Domain returns the domain with a name, which keeps calls apart on all hosts. One for each workspace is a good choice.
 //
-// Ask for it before [Cluster.Lead], which can wait: meanwhile, the domain notices which hosts have ended.
+// A domain without calls costs no goroutine and no query, and after the lease time no memory. So a
+// service can have one for each tenant, and ask for it at each request.
 func (c *Cluster) Domain(name string) exec.Domain {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	d := c.domains[name]
-	if d == nil {
-		d = c.newDomain(name)
-		c.domains[name] = d
-	}
-	return d
+	c.usesDomains.Store(true)
+	return c.domains.Domain(name)
 }
 
-func (c *Cluster) newDomain(name string) *line.Domain {
-	return line.NewDomain(&domainLog{c, name}, line.LeaseTime(c.lease))
-}
+func (c *Cluster) logOf(domain string) line.Log { return &domainLog{c, domain} }
 
 // Close waits until the calls in all domains have ended, but not for longer than the lease time, and closes the connections to
 // the database.
 func (c *Cluster) Close() {
 	ctx, cancel := context.WithTimeout(context.Background(), c.lease)
 	defer cancel()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, d := range c.domains {
-		_ = d.Close(ctx) // what the database does not know expires there
-	}
+	_ = c.domains.Close(ctx) // what the database does not know expires there
+	c.stopWatching()
+	c.watchers.Wait()
+	c.closePools()
+}
+
+func (c *Cluster) closePools() {
 	var pools sync.WaitGroup // which wait for the server, also if it does not answer
 	pools.Go(c.pool.Close)
 	pools.Go(c.leases.Close)

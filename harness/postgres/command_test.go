@@ -63,7 +63,7 @@ func TestTwoMachines(t *testing.T) {
 	for _, machine := range []string{"a", "b"} {
 		n := newNetwork(t)
 		dir := t.TempDir()
-		env := append(os.Environ(), "KEYWAVE_CLUSTER="+n.reach(t, url),
+		env := append(os.Environ(), "KEYWAVE_CLUSTER="+n.reach(t, url), "KEYWAVE_STATE_DIR="+t.TempDir(),
 			"OPENAI_BASE_URL="+n.reach(t, model), "OPENAI_MODEL=test", "OPENAI_API_KEY=secret")
 		run[machine] = func(args ...string) string {
 			// The directory is mounted for this program only.

@@ -18,33 +18,16 @@
 // [Cluster.Sessions] lists the sessions, [Cluster.Export] writes one as a log file, and
 // [Cluster.Remove] deletes one.
 //
-// # Two agents in one repository
+// If a shared directory comes from an NFS server, mount it with actimeo=0. Otherwise a machine can
+// miss for some seconds what another one has changed.
 //
-// Two machines need the same directory and a database. If the directory comes from an NFS server, mount it with actimeo=0: else a
-// machine can miss for some seconds what the other one has changed. On both machines, install the command:
+// The command keywave-cluster runs keywave's own agent in this way: see [its manual].
 //
-//	go install github.com/keywave-go/keywave/harness/postgres/cmd/keywave-cluster@latest
-//	export KEYWAVE_CLUSTER=postgres://keywave:secret@db.example.com/keywave
-//	export OPENAI_API_KEY=sk-... OPENAI_MODEL=gpt-6.2-sol
+// # Tenants
 //
-// Start an agent on each of them. The sessions are named docs and tests here. The workspace is the name of the directory, which
-// can have another path on each machine:
-//
-//	a$ keywave-cluster agent --workspace shop --dir /srv/shop docs "Bring the README up to date."
-//	b$ keywave-cluster agent --workspace shop --dir ~/shop tests "Write tests for package cart."
-//
-// Both work at the same time. If both want to change one file, one of them waits. Commands that do more than read run alone. From
-// anywhere:
-//
-//	$ keywave-cluster log --follow tests
-//	$ keywave-cluster tell tests "The discounts are in package price."
-//	$ keywave-cluster list
-//	$ keywave-cluster export docs >docs.jsonl
-//	$ keywave-cluster remove docs
-//
-// If machine b fails, continue its session on machine a. The command can also be started before that, and then waits:
-//
-//	a$ keywave-cluster agent --workspace shop --dir /srv/shop tests
+// Give each tenant its own [Cluster.Domain], or divide one domain with the option Tenant of package
+// exec. Either way, an idle tenant costs nothing. A host makes four queries in a lease time to find
+// dead hosts in all domains, and five a second for the messages to all sessions that it leads.
 //
 // # When a machine fails
 //
@@ -89,13 +72,16 @@
 //
 // A host has up to pool_max_conns connections for its sessions, and as many for its domains. That is a parameter of the URL. The
 // default is the number of processors, and at least 4. If the URL names several servers, the one that accepts writes is used.
+// [OpenWith] can set another default, and wait while the server has no free connections.
 //
-// What hosts leave behind is removed after an hour, or if they were killed, when their domain is used again. Delivered messages are
-// removed after a day. Sessions stay until they are removed.
+// What hosts leave behind is removed after an hour or two, as long as another host uses domains.
+// Delivered messages are removed after a day. Sessions stay until they are removed.
 // They hold arguments and results in clear text: use a database that only the hosts can read,
 // and sslmode=verify-full if others can read the network.
 //
 // After a failover to a standby that lacks the last changes, fencing tokens are still higher than before if the clocks of the two
 // servers differ by less than the failover takes. But what is lost is lost: the end of a session, and for up to a quarter of the
 // lease time, two hosts can have one claim. Synchronous replication prevents that. Do not turn off synchronous_commit or fsync.
+//
+// [its manual]: https://github.com/keywave-go/keywave/blob/main/harness/cmd/keywave/README.md#several-machines
 package postgres

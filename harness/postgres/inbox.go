@@ -43,7 +43,7 @@ func (c *Cluster) Tell(ctx context.Context, id, text string, attachments ...tool
 	return nil
 }
 
-// inboxDelay is how often the leader of a session looks for new messages.
+// inboxDelay is how often a host looks for new messages to the sessions that it leads.
 const inboxDelay = 200 * time.Millisecond
 
 // deliver adds the messages in the inbox to the log. The statement that saves such an event also marks the message as told, so

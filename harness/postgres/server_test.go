@@ -30,6 +30,7 @@ func TestMain(m *testing.M) {
 		dir, err := os.MkdirTemp("", "keywave")
 		if err == nil {
 			defer os.RemoveAll(dir)
+			os.Setenv("KEYWAVE_STATE_DIR", filepath.Join(dir, "state"))
 			database, err = newServer(dir)
 		}
 		if err != nil {
@@ -124,7 +125,7 @@ func (s *server) start() error {
 	defer log.Close()
 	for deadline := time.Now().Add(time.Minute); ; {
 		s.process = s.command(s.program, "-D", s.dir, "-p", strconv.Itoa(s.port), "-c", "listen_addresses=127.0.0.1",
-			"-c", "unix_socket_directories=")
+			"-c", "unix_socket_directories=", "-c", "max_connections=250")
 		s.process.Stdout, s.process.Stderr = log, log
 		if err := s.process.Start(); err != nil {
 			return err

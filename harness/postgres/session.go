@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"iter"
 	"sync"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/exec/line"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/plan"
 )
@@ -59,12 +59,14 @@ func (c *Cluster) Lead(ctx context.Context, id string, f func(ctx context.Contex
 	if err := c.deliver(ctx, id, log); err != nil {
 		return err
 	}
+	told, stopWatching := c.watchInbox(id)
+	defer stopWatching()
 	var inbox sync.WaitGroup
 	defer inbox.Wait()
 	inbox.Go(func() {
 		for {
 			select {
-			case <-time.After(inboxDelay):
+			case <-told:
 			case <-ctx.Done():
 				return
 			}
@@ -79,7 +81,7 @@ func (c *Cluster) Lead(ctx context.Context, id string, f func(ctx context.Contex
 
 // acquire waits until this host has the lease of a session.
 func (c *Cluster) acquire(ctx context.Context, id string) (lease exec.Lease, release func(), err error) {
-	domain := c.newDomain("session/" + id)
+	domain := line.NewDomain(c.logOf("session/"+id), line.LeaseTime(c.lease))
 	leave := func() {
 		ctx, cancel := context.WithTimeout(context.Background(), c.lease)
 		defer cancel()

@@ -18,6 +18,7 @@ type agentCommand struct {
 	Task      string `arg:"" optional:"" help:"What to do. Without it, the session goes on where it was, and a new one is a conversation."`
 	Workspace string `required:"" placeholder:"NAME" help:"Name of the directory, the same on all machines."`
 	agent.Flags
+	agent.WaitFlag
 }
 
 func (*agentCommand) Help() string {
@@ -27,15 +28,25 @@ func (*agentCommand) Help() string {
 }
 
 func (c *agentCommand) Run(ctx context.Context, cluster *postgres.Cluster) error {
-	root, err := keys.OpenShared(c.Workspace, c.Dir)
+	root, err := keys.OpenRoot(c.Dir)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
+	workspace, err := newWorkspace(c.Workspace, root)
+	if err != nil {
+		return err
+	}
+	domain := joinedDomain{
+		machine:   agent.MachineDomain(root, c.MaxWait.Duration),
+		cluster:   cluster.Domain(c.Workspace),
+		workspace: workspace,
+		maxWait:   c.MaxWait.Duration,
+	}
 	host, err := agent.New(c.Flags, agent.Setup{
 		Task: c.Task, Out: screen.Stdout(), Lines: true,
 		Root: root, Place: "workspace " + c.Workspace,
-		Domain: cluster.Domain(c.Workspace), Name: "session " + c.Session,
+		Domain: domain, Name: "session " + c.Session,
 		Shell:   []shell.Option{shell.LeaseTime(cluster.LeaseTime())},
 		Secrets: []string{"KEYWAVE_CLUSTER", "PGPASSWORD"},
 	})

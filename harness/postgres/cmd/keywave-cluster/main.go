@@ -1,4 +1,5 @@
-// Command keywave-cluster runs agents on several machines that work in one directory. Package postgres describes how.
+// Command keywave-cluster runs agents on several machines that work in one directory.
+// The manual of the keywave command describes how, under "Several machines".
 package main
 
 import (
@@ -24,11 +25,17 @@ type commandLine struct {
 	Version command.Version `help:"Print the version."`
 }
 
+func reportFull(err error) {
+	fmt.Fprintln(os.Stderr, "keywave-cluster: the database has no free connections, so this command waits. "+
+		"Each one needs two: end other agents, raise max_connections, or use a pooler such as PgBouncer.")
+	fmt.Fprintln(os.Stderr, command.Printable(err.Error()))
+}
+
 func main() {
 	var c commandLine
 	parsed := kong.Parse(&c, kong.Description("Run agents on several machines that work in one directory."))
 	ctx := command.UntilSignal(context.Background())
-	cluster, err := postgres.Open(ctx, c.Cluster)
+	cluster, err := postgres.OpenWith(ctx, c.Cluster, postgres.Options{PoolSize: 1, OnFull: reportFull})
 	if err == nil {
 		parsed.BindTo(ctx, (*context.Context)(nil))
 		err = parsed.Run(cluster)

@@ -1,0 +1,93 @@
+package postgres
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// startWatching starts the queries that a host repeats until it is closed. Each one covers all
+// domains or sessions, so that their number does not count.
+func (c *Cluster) startWatching() {
+	ctx, stop := context.WithCancel(context.Background())
+	c.stopWatching = stop
+	// Nothing is lost if one of them fails, and the calls that need the database report why.
+	repeat := func(interval time.Duration, f func(context.Context) error) {
+		c.watchers.Go(func() {
+			for {
+				select {
+				case <-time.After(interval):
+					_ = f(ctx)
+				case <-ctx.Done():
+					return
+				}
+			}
+		})
+	}
+	repeat(inboxDelay, c.checkInboxes)
+	repeat(c.lease/4, c.sweep)
+	repeat(time.Hour, func(ctx context.Context) error { return c.retry(ctx, c.tidy) })
+}
+
+// sweep wakes the domains in which a host is overdue, so that no later call has to wait for a dead
+// one. The server's clock only selects them: each domain decides by its own clock.
+func (c *Cluster) sweep(ctx context.Context) error {
+	if !c.usesDomains.Load() {
+		return nil
+	}
+	overdue := c.lease / 3 // a host with calls writes every quarter
+	names, err := c.queryNames(ctx, `select distinct domain from keywave.host
+		where data <> '' and seq < `+now+` - $1::bigint order by domain limit 100`,
+		10*overdue.Milliseconds())
+	for _, name := range names {
+		c.domains.Sweep(name)
+	}
+	return err
+}
+
+// watchInbox returns a channel that receives when a session may have new messages.
+func (c *Cluster) watchInbox(id string) (told <-chan struct{}, stop func()) {
+	signal := make(chan struct{}, 1)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.inboxes[signal] = id
+	return signal, func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		delete(c.inboxes, signal)
+	}
+}
+
+// checkInboxes signals the sessions with new messages. After a lasting error it signals all of
+// them, so that their leaders meet the error too.
+func (c *Cluster) checkInboxes(ctx context.Context) error {
+	c.mu.Lock()
+	inboxes := maps.Clone(c.inboxes)
+	c.mu.Unlock()
+	if len(inboxes) == 0 {
+		return nil
+	}
+	told, err := c.queryNames(ctx, `select distinct session from keywave.inbox
+		where told is null and session = any($1::text[])`, slices.Collect(maps.Values(inboxes)))
+	for signal, id := range inboxes {
+		if err != nil || slices.Contains(told, id) {
+			select {
+			case signal <- struct{}{}:
+			default:
+			}
+		}
+	}
+	return err
+}
+
+func (c *Cluster) queryNames(ctx context.Context, sql string, args ...any) (names []string, err error) {
+	err = c.retry(ctx, func(ctx context.Context) (err error) {
+		rows, _ := c.pool.Query(ctx, sql, args...)
+		names, err = pgx.CollectRows(rows, pgx.RowTo[string])
+		return err
+	})
+	return names, err
+}
