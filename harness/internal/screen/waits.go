@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strings"
 	"sync"
 	"time"
 
@@ -48,7 +47,7 @@ func longWait(t *session.Turn) string {
 	}
 	for _, r := range rows(t.Steps[len(t.Steps)-1].Calls, "") {
 		for _, w := range r.call.Waits {
-			if w.To.IsZero() && time.Since(w.From) >= time.Second && strings.Contains(w.Text, " in process ") {
+			if w.To.IsZero() && time.Since(w.From) >= time.Second && w.Process != 0 {
 				return Label(r.call.Call) + " waits" + waited(r.call) + "\n"
 			}
 		}
