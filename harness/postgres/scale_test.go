@@ -65,7 +65,10 @@ var tenancies = map[string]func(c *postgres.Cluster, tenant string) []exec.Optio
 	"a domain for each": func(c *postgres.Cluster, tenant string) []exec.Option {
 		return []exec.Option{exec.In(c.Domain(tenant))}
 	},
-	//TENANT
+	"one domain": func(c *postgres.Cluster, tenant string) []exec.Option {
+		name := func(context.Context) (string, error) { return tenant, nil }
+		return []exec.Option{exec.In(c.Domain("shop")), exec.Tenant(name)}
+	},
 }
 
 // idleCost makes a call for each of some tenants, and returns what they cost afterwards.

@@ -16,6 +16,7 @@ import (
 type agentCommand struct {
 	Task string `arg:"" optional:"" help:"What to do. Without it, a conversation begins or --log goes on."`
 	agent.Flags
+	agent.WaitFlag
 	Continue bool   `short:"c" xor:"log" help:"Continue the last session of the directory."`
 	Log      string `xor:"log" placeholder:"FILE" help:"Log of the session: a new file, or one to continue."`
 	NoLog    bool   `xor:"log" hidden:"" help:"Keep no log."`
@@ -32,9 +33,10 @@ func (c *agentCommand) Run(ctx context.Context, out output) error {
 		return err
 	}
 	defer root.Close()
+	domain := openDomain(root, c.NoDomain, c.MaxWait.Duration)
 	host, err := agent.New(c.Flags, agent.Setup{
 		Task: c.Task, Converse: c.Continue, Out: out.screen(),
-		Root: root, Place: root.Name(), Domain: openDomain(root, c.NoDomain), Name: "keywave agent",
+		Root: root, Place: root.Name(), Domain: domain, Name: "keywave agent",
 	})
 	if err != nil {
 		return err
@@ -81,7 +83,7 @@ func (c *agentCommand) openLog(dir string, host *agent.Host) (*session.Log, erro
 	}
 	log, path, err := newLog(dir)
 	if err != nil {
-		warnOfState("the session is not saved", err)
+		agent.WarnOfState("the session is not saved", err)
 		return session.OpenMemory(), nil
 	}
 	c.Log, host.Again = path, fmt.Sprintf(again, "--continue")

@@ -23,6 +23,7 @@ type commandLine struct {
 	Run    runCommand    `cmd:"" help:"Run the calls of a message with the file tools."`
 	Agent  agentCommand  `cmd:"" help:"Let a model work in a directory, with files and a shell."`
 	MCP    mcpCommand    `cmd:"" name:"mcp" help:"Order the calls of an MCP client to its servers."`
+	Status statusCommand `cmd:"" help:"List the calls that run or wait on this machine."`
 	Log    logCommand    `cmd:"" help:"Show the log of an agent."`
 	Tools  toolsCommand  `cmd:"" help:"List the file tools."`
 	Replay replayCommand `cmd:"" help:"Show what went wrong in recorded sessions of agents, and what could be faster."`

@@ -44,7 +44,7 @@ func (c *runCommand) Run(ctx context.Context, out output) error {
 	}
 	defer root.Close()
 
-	domain := openDomain(root, c.NoDomain)
+	domain := openDomain(root, c.NoDomain, 0)
 	logs, errs := make([]*session.Log, len(messages)), make([]error, len(messages))
 	var running sync.WaitGroup
 	for i, calls := range messages {

@@ -9,44 +9,24 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/exec/machine"
-	"github.com/keywave-go/keywave/harness/internal/command"
+	"github.com/keywave-go/keywave/harness/internal/agent"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool/keys"
 )
 
-func warn(text string) { fmt.Fprintln(os.Stderr, "keywave: warning:", command.Printable(text)) }
-
-// warnOfState says what is lost because the state directory cannot be used. That is no error: a
-// sandbox often has no home directory.
-func warnOfState(lost string, err error) {
-	cause := err.Error()
-	if !strings.Contains(cause, "KEYWAVE_STATE_DIR") {
-		cause += "; set KEYWAVE_STATE_DIR to a directory that can be written"
-	}
-	warn(lost + ": " + cause)
-}
+func warn(text string) { agent.Warn(text) }
 
 // openDomain returns the domain of the user's processes for calls in a directory, or one of this
 // process alone.
-func openDomain(root *keys.Root, alone bool) exec.Domain {
+func openDomain(root *keys.Root, alone bool, maxWait time.Duration) exec.Domain {
 	if alone {
 		return exec.NewDomain()
 	}
-	top, err := root.Follow(".")
-	var domain *machine.Domain
-	if err == nil {
-		domain, err = machine.Open(machine.Scope(top.Key), machine.Fallback(warn))
-	}
-	if err != nil {
-		warnOfState("calls are not kept apart from those of other processes", err)
-		return exec.NewDomain()
-	}
-	return domain
+	return agent.MachineDomain(root, maxWait)
 }
 
 // logsOf returns where the logs of a directory are. Its path is absolute and has no links.

@@ -17,7 +17,10 @@ import (
 )
 
 func newJoinedDomain(maxWait time.Duration) joinedDomain {
-	return joinedDomain{exec.NewDomain(), exec.NewDomain(), workspace{"file/srv/shop", "file/shop"}, maxWait}
+	return joinedDomain{
+		machine: exec.NewDomain(), cluster: exec.NewDomain(),
+		workspace: workspace{"file/srv/shop", "file/shop"}, maxWait: maxWait,
+	}
 }
 
 func TestJoinedDomain(t *testing.T) {
