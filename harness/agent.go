@@ -28,8 +28,9 @@ type Config struct {
 	Model Model
 	Tools tool.Tools
 
-	// Pipeline has the functions around each call. If several agents have the same Pipeline, an answer for the whole session only
-	// counts for the agent that has asked, and two agents can ask at the same time.
+	// Pipeline has the functions around each call. Agents can share one: each has its own line of
+	// questions, and "always" holds for the session in its log, also for later agents of that log.
+	// If the Pipeline has a Session, that decides instead, and nothing is restored from the log.
 	Pipeline *tool.Pipeline
 
 	Limit       int // how many bodies of a step run at the same time; 0: DefaultLimit
@@ -91,7 +92,7 @@ type Agent struct {
 }
 
 // New returns an agent for the session in a log. No other agent may use the log. If an earlier process has left a turn open, New
-// ends it, as the package documentation describes.
+// ends it, as the package documentation describes. A turn that waits for an [Agent.Answer] stays.
 func New(ctx context.Context, log *session.Log, config Config) (*Agent, error) {
 	if log == nil || config.Model == nil {
 		return nil, errors.New("new agent: it needs a log and a model")
@@ -103,13 +104,7 @@ func New(ctx context.Context, log *session.Log, config Config) (*Agent, error) {
 		config.Tools = new(tool.Set)
 	}
 	a := &Agent{config: config, log: log, turns: semaphore.NewWeighted(1), limit: config.Limit, asked: map[uint64]bool{}}
-	a.pipeline = &tool.Pipeline{Observe: a.observe}
-	if p := config.Pipeline; p != nil {
-		a.pipeline = &tool.Pipeline{
-			Policy: p.Policy, Approve: p.Approve, AskWhen: p.AskWhen, Middleware: p.Middleware, Review: p.Review, Budget: p.Budget,
-			SkipDependents: p.SkipDependents, RepairArguments: p.RepairArguments, Observe: a.observe,
-		}
-	}
+	a.pipeline = a.newPipeline()
 	a.options = []exec.Option{
 		exec.GracePeriod(cmp.Or(config.GracePeriod, DefaultGracePeriod)), exec.Name(config.Name),
 	}
@@ -124,6 +119,9 @@ func New(ctx context.Context, log *session.Log, config Config) (*Agent, error) {
 	}
 	a.options = append(a.options, config.Options...)
 	a.options = append(a.options, exec.Flush(func(context.Context) error { return log.Sync() }))
+	if a.paused() {
+		return a, nil
+	}
 	if err := a.end(ctx, session.EndInterrupted, ""); err != nil {
 		return nil, fmt.Errorf("new agent: %w", err)
 	}
@@ -135,6 +133,9 @@ func New(ctx context.Context, log *session.Log, config Config) (*Agent, error) {
 //
 // The message is in the log before anything else happens. When ctx is done, the turn is cancelled, and Ask returns the cause. An
 // error can come with the last text of the model: see [ErrLimit] and [ErrCutOff].
+//
+// If the turn pauses for a late approval, the error wraps [tool.ErrPending]. An Ask before the
+// [Agent.Answer] cancels the paused turn; [Agent.Note] does not.
 //
 // A tool of the agent must use [Agent.Steer], and so must the tools of an agent that such a tool asks.
 func (a *Agent) Ask(ctx context.Context, text string, attachments ...tool.Block) (answer string, err error) {
@@ -150,6 +151,7 @@ func (a *Agent) Ask(ctx context.Context, text string, attachments ...tool.Block)
 
 // Continue begins a turn without a new message. It is for a turn that has failed or was interrupted. If the model has answered
 // already, Continue returns that answer, with [ErrCutOff] if it was cut off. To get the rest of it, ask for it.
+// While a turn is paused, Continue changes nothing and returns [tool.ErrPending].
 func (a *Agent) Continue(ctx context.Context) (answer string, err error) {
 	if a.stepOf(ctx) != nil {
 		return "", errOwnCall
@@ -223,22 +225,41 @@ func (a *Agent) SetLimit(n int) {
 // Cancel cancels the current turn, if there is one. Calls that have not started do not run, and [Agent.Ask] returns the cause.
 // Messages that no request has delivered wait for the next turn. A nil cause is [context.Canceled]. A turn begins with its first
 // request: before that, only the context of Ask cancels it.
+//
+// Cancel also ends a paused turn: its questions are closed, and its postponed calls do not run. If
+// that could not be saved, the next [session.Log.Sync] or Close returns the error.
 func (a *Agent) Cancel(cause error) {
 	a.mu.Lock()
-	defer a.mu.Unlock()
+	wasPaused := false
 	if a.turn != nil {
 		a.turn.cancel(cause)
+	} else {
+		wasPaused = a.cancelPaused(cmp.Or(cause, context.Canceled).Error())
 	}
+	a.mu.Unlock()
+	if !wasPaused {
+		return
+	}
+	// If the agent is busy, the next turn or the next New ends the cancelled one.
+	if a.turns.TryAcquire(1) {
+		defer a.turns.Release(1)
+		_ = a.endCancelled(context.Background())
+	}
+	_ = a.log.Sync()
 }
 
 // CancelCall cancels one call of the model, at a place such as "1.2.3" (see [session.Event]). The turn continues. If the call has
 // a result already, the error wraps [ErrFinished].
 func (a *Agent) CancelCall(at string, cause error) error {
-	exists, finished := false, false
+	exists, finished, postponed := false, false, false
 	a.log.View(func(v *session.View) {
 		c := v.Call(at)
 		exists, finished = c != nil, c != nil && c.Result != nil
+		postponed = c != nil && c.Postponed()
 	})
+	if postponed {
+		return fmt.Errorf("cancel call %s: %w: reject it with Answer, or cancel the turn", at, tool.ErrPending)
+	}
 	if finished {
 		return fmt.Errorf("cancel call %s: %w", at, ErrFinished)
 	}

@@ -604,7 +604,7 @@ func TestPipelineHasNoOtherFields(t *testing.T) {
 			names = append(names, f.Name)
 		}
 	}
-	assert.Equal(t, []string{"Policy", "Approve", "AskWhen", "SkipDependents", "RepairArguments", "Middleware", "Review", "Budget", "Observe"}, names)
+	assert.Equal(t, []string{"Policy", "Approve", "Session", "AskWhen", "SkipDependents", "RepairArguments", "Middleware", "Review", "Budget", "Observe"}, names)
 }
 
 func TestConfigMustBeComplete(t *testing.T) {

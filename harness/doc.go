@@ -16,6 +16,26 @@
 // [plan.Free]. Then several sub-agents work at the same time. A [Config.Domain] keeps their calls
 // apart where they conflict, but not in the model's order.
 //
+// An [exec.Group] in [Config.Options] bounds how many sub-agents work at once. Work that outlives
+// its call needs the context that [exec.Detach] returns. SERVICES.md, beside this package, is the
+// guide for a service with many users.
+//
+// # Late approvals
+//
+// The Approve function of the pipeline can return [tool.ErrPending] instead of waiting for a person.
+// That call and those that must follow it are postponed, the others finish, and [Agent.Ask] returns
+// an error that wraps ErrPending. The turn is now paused. It holds nothing, so the process can end.
+// [session.View.Questions] lists what it waits for. While it is paused:
+//
+//	Answer           goes on with the turn, in any process that has opened the log
+//	Ask, Cancel      cancel the turn: its questions are closed, and its postponed calls do not run
+//	Note             keeps a message for the next request, and leaves the questions open
+//	New, Continue    change nothing; Continue returns ErrPending
+//	Steer            returns ErrNoTurn
+//
+// Only a paused turn outlives its process. If the process ends before the pause, or while it works
+// on an answer, the turn ends as after any crash, and its other questions are closed too.
+//
 // # A full context
 //
 // If the model returns [ErrTooLong], the agent shortens the conversation and asks again. It leaves
@@ -59,10 +79,11 @@
 // Each contract has a number, and the tests that check it have the number in their names. The others are in package session.
 //
 //	H3   a cancel is in the log before the results that it changes, and a resume applies it
-//	H4   notes of results reach the model with the next request, in the order of the commits
+//	H4   notes of results reach the model with the next request, in the order of the calls
 //	H5   only a success ends the turn early, and the other calls of its message still run
 //	H6   the limit is read once for each step
 //	H7   approvals can be asked for a whole message; the policy is asked again before a body that has waited
 //	H8   after a crash, no call runs again, only those that had started and not settled are INTERRUPTED, and a second resume
 //	     changes nothing
+//	H12  a turn that pauses for approvals has the results of a serial run, and an answer counts once
 package harness

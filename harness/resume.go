@@ -13,13 +13,7 @@ import (
 
 // end ends the last turn in the log, if it is open. Calls without a result get one, and none runs again.
 func (a *Agent) end(ctx context.Context, reason session.EndReason, text string) error {
-	s := &step{turn: &turn{Agent: a}}
-	var (
-		at        string
-		calls     []tool.Call
-		results   []tool.Result
-		committed int
-	)
+	at := ""
 	a.log.View(func(v *session.View) {
 		t := v.CurrentTurn()
 		if t == nil {
@@ -29,22 +23,12 @@ func (a *Agent) end(ctx context.Context, reason session.EndReason, text string) 
 		if reason == session.EndInterrupted && !t.Cancelled.IsZero() {
 			reason = session.EndCancelled
 		}
-		last := t.Steps[len(t.Steps)-1]
-		s.at = last.At
-		for _, c := range last.Calls {
-			if !c.Committed.IsZero() {
-				committed++
-			}
-			calls, results = append(calls, c.Call), append(results, outcome(c, v.Damaged))
-		}
 	})
 	if at == "" {
 		return nil
 	}
-	if committed < len(calls) {
-		if _, err := a.pipeline.Finish(context.WithValue(ctx, stepKey{a}, s), a.config.Tools, calls, results, committed); err != nil {
-			return fmt.Errorf("results of turn %s: %w", at, err)
-		}
+	if err := a.finishCalls(ctx); err != nil {
+		return fmt.Errorf("results of turn %s: %w", at, err)
 	}
 	if _, err := a.log.Append(session.Event{Type: session.Ended, At: at, Reason: reason, Text: text}); err != nil {
 		return err
@@ -52,11 +36,66 @@ func (a *Agent) end(ctx context.Context, reason session.EndReason, text string) 
 	return a.log.Sync()
 }
 
+// endCancelled ends the last turn in the log, if it is open and has been cancelled.
+func (a *Agent) endCancelled(ctx context.Context) error {
+	cancelled := false
+	a.log.View(func(v *session.View) {
+		t := v.CurrentTurn()
+		cancelled = t != nil && !t.Cancelled.IsZero()
+	})
+	if !cancelled {
+		return nil
+	}
+	return a.end(ctx, session.EndCancelled, "")
+}
+
+// finishCalls commits a final result for each call of the last step that lacks one.
+func (a *Agent) finishCalls(ctx context.Context) error {
+	s := &step{turn: &turn{Agent: a}}
+	var (
+		calls     []tool.Call
+		results   []tool.Result
+		final     []bool
+		postponed bool
+	)
+	a.log.View(func(v *session.View) {
+		last := lastStep(v)
+		s.at = last.At
+		for _, c := range last.Calls {
+			calls = append(calls, c.Call)
+			results = append(results, outcome(c, v.Damaged))
+			final = append(final, !c.Committed.IsZero() && !c.Postponed())
+			postponed = postponed || c.Postponed()
+		}
+	})
+	if postponed {
+		if err := s.take(); err != nil {
+			return err
+		}
+	}
+	// Final results can follow postponed ones, so each run of open calls is finished by itself.
+	ctx = context.WithValue(ctx, stepKey{a}, s)
+	for first := slices.Index(final, false); first >= 0; first = slices.Index(final, false) {
+		end := first
+		for ; end < len(calls) && !final[end]; end++ {
+			final[end] = true
+		}
+		finished, err := a.pipeline.Finish(ctx, a.config.Tools, calls[:end], results[:end], first)
+		if err != nil {
+			return err
+		}
+		copy(results, finished)
+	}
+	return nil
+}
+
 // outcome returns the result of a call that nobody works on any more.
 func outcome(c *session.Call, damaged bool) tool.Result {
 	switch {
-	case c.Result != nil:
+	case c.Result != nil && !c.Postponed():
 		return *c.Result
+	case c.Postponed() && c.Result.Pending.Question != "" && !damaged:
+		return tool.Result{Code: tool.ApprovalUnavailable}
 	case c.Started.IsZero() && !damaged: // a damaged log may have lost the start
 		return tool.Result{Code: tool.NotRun}
 	case len(c.Calls) == 0:

@@ -39,18 +39,26 @@ func (s *step) run(calls []tool.Call) ([]tool.Result, error) {
 	if len(calls) == 0 {
 		return nil, nil
 	}
+	return s.inLane(len(calls), func(lane *tool.Lane, done func(int, tool.Result)) error {
+		_, err := lane.Submit(calls, done)
+		return err
+	})
+}
+
+// inLane opens a lane, lets submit add n calls to it, and waits for their results.
+func (s *step) inLane(n int, submit func(lane *tool.Lane, done func(int, tool.Result)) error) ([]tool.Result, error) {
 	ctx := context.WithValue(s.ctx, stepKey{s.Agent}, s)
 	lane, err := s.pipeline.Open(ctx, s.config.Tools, append([]exec.Option{exec.Limit(s.limit)}, s.options...)...)
 	if err != nil {
 		return nil, err
 	}
-	results := make([]tool.Result, 0, len(calls))
-	_, err = lane.Submit(calls, func(_ int, r tool.Result) { results = append(results, r) })
+	results := make([]tool.Result, 0, n)
+	err = submit(lane, func(_ int, r tool.Result) { results = append(results, r) })
 	s.mu.Lock()
 	s.lane, s.turn.step = lane, s // for CancelCall
 	s.mu.Unlock()
 	err = cmp.Or(err, lane.Close())
-	if len(results) == len(calls) {
+	if len(results) == n {
 		return results, nil // after a cancel or an abandoned body as well
 	}
 	return nil, err
@@ -90,6 +98,9 @@ func (s *step) record(e tool.Event) error {
 		record.Text = e.Ask.Reason
 	case tool.Answered:
 		record.Allowed, record.Text = e.Answer.Allow, e.Answer.Text
+		if e.Answer.Allow && e.Answer.Session {
+			record.Always, record.Scope = true, e.Ask.Scope
+		}
 	case tool.Progressed:
 		record.Text = e.Text
 	case tool.Settled, tool.Committed:

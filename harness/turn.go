@@ -47,8 +47,9 @@ type turn struct {
 	once sync.Once // for recordCancel
 	step *step     // whose calls run; guarded by the lock of the agent
 
-	last   count // of the last request, unless the conversation was shortened since
-	warned bool  // that the server cuts the input
+	answer string // the last text of the model
+	last   count  // of the last request, unless the conversation was shortened since
+	warned bool   // that the server cuts the input
 }
 
 // run runs a turn that delivers a message. 0 is none.
@@ -60,6 +61,9 @@ func (a *Agent) run(ctx context.Context, message uint64) (answer string, err err
 		return "", errors.Join(context.Cause(ctx), a.withdraw(message))
 	}
 	if message == 0 {
+		if a.paused() {
+			return "", errPaused
+		}
 		m, err := a.answered()
 		if err != nil {
 			return "", err
@@ -68,21 +72,49 @@ func (a *Agent) run(ctx context.Context, message uint64) (answer string, err err
 			return m.Text(), cutOff(*m)
 		}
 	}
+	a.mu.Lock()
+	a.cancelPaused("a new message came before the approval")
+	a.mu.Unlock()
+	if err := a.endCancelled(ctx); err != nil {
+		return "", err
+	}
 	if err := a.end(ctx, session.EndFailed, "the turn has panicked"); err != nil {
 		return "", err
 	}
+	t := a.newTurn(ctx)
+	defer t.leave()
+	return t.run(func() (session.Message, []tool.Result, error) { return t.nextStep(message) })
+}
+
+// newTurn returns the turn that is open in the log, or else the next one. It needs a leave.
+func (a *Agent) newTurn(ctx context.Context) *turn {
 	t := &turn{Agent: a}
 	a.log.View(func(v *session.View) { t.at, _, _ = strings.Cut(v.NextStep(), ".") })
 	t.ctx, t.cancel = context.WithCancelCause(ctx)
-	defer t.cancel(nil)
-	stop := context.AfterFunc(t.ctx, t.recordCancel)
-	defer stop()
-	defer func() {
-		a.mu.Lock()
-		defer a.mu.Unlock()
-		a.turn = nil
-	}()
-	answer, reason, err := t.steps(message)
+	return t
+}
+
+func (t *turn) leave() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.turn = nil
+	t.cancel(nil)
+}
+
+// A stepFunc runs a step, and returns the message of the model and the results of its calls.
+type stepFunc func() (session.Message, []tool.Result, error)
+
+// run runs first and the steps after it, until the turn ends or pauses.
+func (t *turn) run(first stepFunc) (answer string, err error) {
+	stopWatching := context.AfterFunc(t.ctx, t.recordCancel)
+	defer stopWatching()
+	reason, err := t.steps(first)
+	if err == errPaused || t.paused() {
+		paused, logErr := t.pause(stopWatching)
+		if paused {
+			return t.answer, cmp.Or(logErr, t.log.Sync(), err)
+		}
+	}
 	if t.ctx.Err() != nil {
 		t.recordCancel()
 		reason, err = session.EndCancelled, context.Cause(t.ctx)
@@ -91,7 +123,7 @@ func (a *Agent) run(ctx context.Context, message uint64) (answer string, err err
 	if err != nil {
 		text = err.Error()
 	}
-	return answer, errors.Join(err, a.end(ctx, reason, text))
+	return t.answer, errors.Join(err, t.end(t.ctx, reason, text))
 }
 
 // withdraw removes a message that was not delivered.
@@ -134,44 +166,65 @@ func cutOff(answer session.Message) error {
 }
 
 // steps runs one step after the other.
-func (t *turn) steps(message uint64) (answer string, reason session.EndReason, err error) {
-	failures := 0
-	for n := 1; ; n++ {
-		s, err := t.request(message)
-		if err != nil || t.ctx.Err() != nil {
-			return answer, session.EndFailed, err
+func (t *turn) steps(first stepFunc) (session.EndReason, error) {
+	m, results, err := first()
+	for err == nil {
+		steps, failures, postponed := t.progress()
+		if postponed {
+			return "", errPaused
 		}
-		m, err := t.generate(s)
-		if err != nil {
-			return answer, session.EndFailed, err
+		ends := len(m.Calls) == 0 || slices.ContainsFunc(results, func(r tool.Result) bool { return r.EndsTurn })
+		if ends {
+			ends = t.close()
 		}
-		answer = m.Text()
-		results, err := s.run(m.Calls)
-		if err != nil {
-			return answer, session.EndFailed, err
-		}
-		ends, failed := false, len(results) > 0
-		for _, r := range results {
-			ends = ends || r.EndsTurn
-			failed = failed && r.IsError
-		}
-		if failures++; !failed {
-			failures = 0
-		}
-		ends = (ends || len(m.Calls) == 0) && t.close()
 		switch {
 		case t.ctx.Err() != nil:
-			return answer, session.EndCancelled, nil
+			return session.EndCancelled, nil
 		case ends && len(m.Calls) == 0 && m.CutOff:
-			return answer, session.EndCutOff, cutOff(m)
+			return session.EndCutOff, cutOff(m)
 		case ends:
-			return answer, session.EndDone, nil
-		case n == t.config.MaxSteps:
-			return answer, session.EndLimit, fmt.Errorf("%w: %d steps", ErrLimit, n)
+			return session.EndDone, nil
+		case t.config.MaxSteps > 0 && steps >= t.config.MaxSteps:
+			return session.EndLimit, fmt.Errorf("%w: %d steps", ErrLimit, steps)
 		case failures > 0 && failures == t.config.MaxFailures:
-			return answer, session.EndLimit, fmt.Errorf("%w: every call of the last %d steps has failed", ErrLimit, failures)
+			return session.EndLimit, fmt.Errorf("%w: every call of the last %d steps has failed", ErrLimit, failures)
 		}
+		m, results, err = t.nextStep(0)
 	}
+	return session.EndFailed, err
+}
+
+// progress returns how many steps the turn has, in how many of the last ones every call has failed,
+// and whether a call is postponed. It reads the log, so that the limits hold across a pause.
+func (t *turn) progress() (steps, failures int, postponed bool) {
+	succeeded := func(c *session.Call) bool { return !c.Result.IsError }
+	t.log.View(func(v *session.View) {
+		all := v.CurrentTurn().Steps
+		steps = len(all)
+		postponed = slices.ContainsFunc(lastStep(v).Calls, (*session.Call).Postponed)
+		for _, s := range slices.Backward(all) {
+			if failures >= t.config.MaxFailures || len(s.Calls) == 0 || slices.ContainsFunc(s.Calls, succeeded) {
+				break
+			}
+			failures++
+		}
+	})
+	return steps, failures, postponed
+}
+
+// nextStep asks the model and runs its calls. It delivers a message of [Agent.Ask]; 0 is none.
+func (t *turn) nextStep(message uint64) (session.Message, []tool.Result, error) {
+	s, err := t.request(message)
+	if err != nil || t.ctx.Err() != nil {
+		return session.Message{}, nil, cmp.Or(err, t.ctx.Err())
+	}
+	m, err := t.generate(s)
+	if err != nil {
+		return m, nil, err
+	}
+	t.answer = m.Text()
+	results, err := s.run(m.Calls)
+	return m, results, err
 }
 
 // close makes [Agent.Steer] refuse messages, because the turn ends. It returns false if one already waits for the next request.
@@ -201,7 +254,12 @@ func (t *turn) request(message uint64) (*step, error) {
 		}
 	})
 	_, err := t.log.Append(e)
-	return &step{turn: t, at: e.At, limit: cmp.Or(t.limit, DefaultLimit)}, err
+	return t.newStep(e.At), err
+}
+
+// newStep is called with the lock of the agent held.
+func (t *turn) newStep(at string) *step {
+	return &step{turn: t, at: at, limit: cmp.Or(t.limit, DefaultLimit)}
 }
 
 // generate asks the model.

@@ -26,6 +26,18 @@
 //
 // A call whose body did not run has no started. Its result says why.
 //
+// A call that waits for a late approval is first committed with the code PENDING. That result is a
+// placeholder, and the only one that is ever replaced:
+//
+//	asked      1.2.3
+//	settled    1.2.3                 PENDING, with the ID of the question
+//	committed  1.2.3                 so that unrelated later calls can be committed
+//	paused     1.2                   from here on, the question outlives the process
+//	resumed    1.2                   saved before anything runs; the placeholders are gone
+//	answered   1.2.3                 and on as above
+//
+// Releases without late approvals cannot read a log in which a step was resumed.
+//
 // # The format
 //
 // A log is a file with one event in each line, as JSON. This is version 2 of the format.
@@ -79,7 +91,7 @@
 //
 // Each contract has a number, and the tests that check it have the number in their names. H3 to H7 are in package harness.
 //
-//	H1   each call in the log has exactly one result, and results are committed in the model's order
+//	H1   each call in the log has exactly one final result, and the model gets results in its order
 //	H2   the conversation follows from the log alone: the same log gives the same bytes
 //	H8   a log that ends at any byte can be opened, and has every event that was saved
 //	H9   events have the order of their numbers, and a second writer is refused

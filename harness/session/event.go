@@ -27,6 +27,8 @@ type Event struct {
 	Call     *tool.Call                 `json:"call,omitempty"`
 	Wait     *Wait                      `json:"wait,omitempty"`
 	Allowed  bool                       `json:"allowed,omitempty"`
+	Always   bool                       `json:"always,omitempty"`
+	Scope    string                     `json:"scope,omitempty"`
 	Result   *tool.Result               `json:"result,omitempty"`
 	Changes  map[string]json.RawMessage `json:"changes,omitempty"`
 	Reason   EndReason                  `json:"reason,omitempty"`
@@ -53,6 +55,8 @@ const (
 	Entered   Type = "entered"   // the session works in Dir from now on; the host appends this
 	Shortened Type = "shortened" // Cut applies from the request At on; Text describes it
 	Warned    Type = "warned"    // Text is for the user, and the model does not see it
+	Paused    Type = "paused"    // the step waits for late approvals, and no process works on it
+	Resumed   Type = "resumed"   // the postponed calls of the step lose their placeholder results
 )
 
 // These events belong to a call. All but Called have the names of the stages in package tool.
@@ -60,7 +64,7 @@ const (
 	Called     Type = "called"     // the body of another call has made Call
 	Waiting    Type = "waiting"    // the call begins to wait for what Wait says
 	Asked      Type = "asked"      // a person is asked whether the call may run; Text is the reason
-	Answered   Type = "answered"   // whether it is Allowed; Text is for the model
+	Answered   Type = "answered"   // whether it is Allowed, or Always within a Scope; Text is for the model
 	Started    Type = "started"    // the body may run from now on
 	Progressed Type = "progressed" // Text says how far the body has got
 	Settled    Type = "settled"    // the call has its Result, which the model cannot see yet; a Value that repeats Content is left out

@@ -31,7 +31,6 @@ type View struct {
 	Damaged bool     `json:"damaged,omitempty"` // events of the last step may be missing
 
 	step  *Step            // the last one of the current turn, or nil
-	notes []tool.Note      // of results, for the next request
 	calls map[string]*Call // by At
 }
 
@@ -55,6 +54,7 @@ type UserMessage struct {
 type Turn struct {
 	At        string    `json:"at"` // see [Event]
 	Started   time.Time `json:"started"`
+	Paused    time.Time `json:"paused,omitzero"` // zero unless it waits now, see [View.Questions]
 	Cancelled time.Time `json:"cancelled,omitzero"`
 	Ended     time.Time `json:"ended,omitzero"`
 	Reason    EndReason `json:"reason,omitempty"`
@@ -77,7 +77,7 @@ type Step struct {
 
 // complete reports whether every call of the step has its final result.
 func (s *Step) complete() bool {
-	return !slices.ContainsFunc(s.Calls, func(c *Call) bool { return c.Committed.IsZero() })
+	return !slices.ContainsFunc(s.Calls, func(c *Call) bool { return c.Committed.IsZero() || c.Postponed() })
 }
 
 // A Call is a call of the model, or one that the body of another call has made. A time that it has not reached is zero. A call
@@ -91,6 +91,8 @@ type Call struct {
 	Answered  time.Time  `json:"answered,omitzero"`
 	Allowed   bool       `json:"allowed,omitempty"`  // the answer
 	Reply     string     `json:"reply,omitempty"`    // what the person said with the answer
+	Always    bool       `json:"always,omitempty"`   // the answer also allows later calls of the tool
+	Scope     string     `json:"scope,omitempty"`    // of those calls, see [tool.Verdict]
 	Started   time.Time  `json:"started,omitzero"`   // zero: the body did not run
 	Progress  string     `json:"progress,omitempty"` // the last report of the body
 	Settled   time.Time  `json:"settled,omitzero"`
@@ -146,8 +148,13 @@ func (v *View) Add(e Event) (err error) {
 	case Cancelled:
 		if t := v.CurrentTurn(); t != nil && t.At == e.At && t.Cancelled.IsZero() {
 			t.Cancelled, t.Text = e.Time, e.Text
+			v.closeQuestions()
 		}
 		v.deliver(e.Messages)
+	case Paused:
+		err = v.paused(e)
+	case Resumed:
+		err = v.resumed(e)
 	case Ended:
 		err = v.ended(e)
 	case Entered:
@@ -179,6 +186,7 @@ func (v *View) noteDamage(text string, t time.Time) {
 		return
 	}
 	v.Damaged = true
+	v.closeQuestions() // what is lost may say that a postponed call has run
 	if !slices.ContainsFunc(v.Notices, func(n Notice) bool { return n.Text == text }) {
 		v.Notices = append(v.Notices, Notice{Type: Warned, Time: t, Text: text})
 	}
@@ -210,15 +218,29 @@ func (v *View) requested(e Event) error {
 	if err := v.open(); err != nil {
 		return err
 	}
+	notes := v.lastNotes()
 	t := v.CurrentTurn()
 	if t == nil {
 		t = &Turn{At: strings.TrimSuffix(e.At, ".1"), Started: e.Time}
 		v.Turns = append(v.Turns, t)
 	}
-	v.step = &Step{At: e.At, Requested: e.Time, Notes: v.notes, Told: v.deliver(e.Messages)}
+	v.step = &Step{At: e.At, Requested: e.Time, Notes: notes, Told: v.deliver(e.Messages)}
 	t.Steps = append(t.Steps, v.step)
-	v.notes, v.Damaged = nil, false
+	v.Damaged = false
 	return nil
+}
+
+// lastNotes returns the notes of the last step's results, in the model's order. The result of a
+// program has the notes of its calls.
+func (v *View) lastNotes() (notes []tool.Note) {
+	if len(v.Turns) == 0 {
+		return nil
+	}
+	steps := v.Turns[len(v.Turns)-1].Steps
+	for _, c := range steps[len(steps)-1].Calls {
+		notes = append(notes, c.Result.Notes...)
+	}
+	return notes
 }
 
 // open returns an error if the last step has a call without a result.
@@ -278,6 +300,7 @@ func (v *View) ended(e Event) error {
 	if err := v.open(); err != nil {
 		return err
 	}
+	v.closeQuestions()
 	t.Ended, t.Reason, v.step = e.Time, e.Reason, nil
 	if e.Text != "" {
 		t.Text = e.Text
@@ -326,6 +349,7 @@ func (v *View) stage(e Event) error {
 		}
 	case Asked:
 		c.Asked, c.Question = e.Time, e.Text
+		c.Answered = time.Time{} // of an earlier question
 	case Answered:
 		v.answered(c, e)
 	case Started:
@@ -340,6 +364,7 @@ func (v *View) stage(e Event) error {
 
 func (v *View) answered(c *Call, e Event) {
 	c.Answered, c.Allowed, c.Reply = e.Time, e.Allowed, e.Text
+	c.Always, c.Scope = e.Always, e.Scope
 	if !e.Allowed && v.step != nil {
 		v.step.refused = append(v.step.refused, c)
 	}
@@ -381,8 +406,5 @@ func (v *View) committed(c *Call, e Event) error {
 	}
 	c.endWait(e.Time)
 	c.Committed, c.Result = e.Time, r
-	if strings.Count(c.At, ".") == 2 { // the result of a program has the notes of its calls
-		v.notes = append(v.notes, r.Notes...)
-	}
 	return nil
 }

@@ -71,6 +71,11 @@ func callNode(c *session.Call) node {
 		n.Waiting = ms(c.Waits[0].From)
 		n.Wait = &session.Wait{Text: cut(last.Text, maxText), Call: last.Call, Key: cut(last.Key, maxText)}
 	}
+	if c.Postponed() {
+		n.Settled = 0
+		n.Wait = &session.Wait{Text: "the approval of an earlier call"} // unless it has a question
+		return n
+	}
 	o := outcome.Of(c)
 	n.Exit, n.Lines = o.Exit, strings.Join(o.Lines, "\n")
 	if o.Change != nil {

@@ -10,7 +10,8 @@ let lost = 0; // when the connection broke, or 0
 let reading = ""; // the place of the row that had the focus last; drawList keeps it on the page
 
 const $ = id => document.getElementById(id);
-const now = () => latest.live ? lost || Date.now() + ahead : latest.last;
+const ongoing = () => latest.live || latest.paused;
+const now = () => ongoing() ? lost || Date.now() + ahead : latest.last;
 
 // --- What the server sends ---
 
@@ -26,7 +27,7 @@ function connect() {
 }
 
 // These fields of a node can become empty again, and an update then leaves them out.
-const passing = {lines: "", exit: "", size: ""};
+const passing = {lines: "", exit: "", size: "", answered: undefined};
 
 function receive(update) {
   latest = update;
@@ -68,7 +69,7 @@ const count = (all, what) => `${all.length} ${what}${all.length === 1 ? "" : "s"
 function stateOf(n) {
   if (n.outcome) return n.outcome === "done" && n.level === 1 ? "answered" : n.outcome;
   if (n.reason) return n.reason === "done" ? "done" : ["cancelled", "interrupted"].includes(n.reason) ? "stopped" : "failed";
-  if (n.turn.settled || !latest.live || n.level > 2 && n.parent.settled) return "stopped";
+  if (n.turn.settled || !ongoing() || n.level > 2 && n.parent.settled) return "stopped";
   return n.asked && !n.answered ? "asking" : n.started ? "running" : "waiting";
 }
 
@@ -211,6 +212,7 @@ function draw() {
   const turn = session.children.at(-1);
   write($("connection"), lost ? `No connection since ${clock(lost)}. After a restart, the page has a new link.`
     : latest.error ? latest.error
+    : latest.paused ? "Paused until someone answers"
     : latest.live ? "Live"
     : turn ? (turn.settled ? "" : "The agent has stopped. ") + "Last event: " + clock(latest.last) : "Up to date");
   document.body.className = lost || latest.error ? "lost" : latest.live ? "live" : "";
@@ -347,4 +349,4 @@ addEventListener("hashchange", () => {
 });
 
 connect();
-setInterval(() => { if (latest.live && !lost) draw(); }, 500);
+setInterval(() => { if (ongoing() && !lost) draw(); }, 500);

@@ -20,12 +20,13 @@ const (
 
 // An update contains what has changed since an earlier update. Times are in milliseconds since 1970.
 type update struct {
-	Seq   int    `json:"seq"` // how many changes the browser has after this update
-	Now   int64  `json:"now"`
-	Last  int64  `json:"last"` // when the last event happened
-	Live  bool   `json:"live"` // there is a turn, and a process that writes the log
-	Error string `json:"error,omitempty"`
-	Nodes []node `json:"nodes,omitempty"`
+	Seq    int    `json:"seq"` // how many changes the browser has after this update
+	Now    int64  `json:"now"`
+	Last   int64  `json:"last"`             // when the last event happened
+	Live   bool   `json:"live"`             // there is a turn, and a process that writes the log
+	Paused bool   `json:"paused,omitempty"` // the turn waits for a late approval, with or without a process
+	Error  string `json:"error,omitempty"`
+	Nodes  []node `json:"nodes,omitempty"`
 
 	Tokens  session.Usage `json:"tokens,omitzero"`   // of the whole session
 	Context int           `json:"context,omitempty"` // the input tokens of the last request
@@ -69,6 +70,7 @@ func (p *Page) update(known int) (u update, closed bool, grown <-chan struct{}) 
 	defer p.mu.Unlock()
 	u = update{Seq: len(p.changed), Now: time.Now().UnixMilli(), Last: ms(p.last)}
 	u.Live = p.view.CurrentTurn() != nil && !p.closed && p.live()
+	u.Paused = len(p.view.Questions()) > 0
 	if p.err != nil {
 		u.Error = p.err.Error()
 	}

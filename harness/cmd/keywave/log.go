@@ -59,7 +59,7 @@ func (c *logCommand) Run(ctx context.Context, out output) error {
 		return writeJSON(out, &v)
 	}
 	screen.Draw(out.screen(), &v)
-	if v.CurrentTurn() != nil && !session.Locked(c.File) {
+	if v.CurrentTurn() != nil && len(v.Questions()) == 0 && !session.Locked(c.File) {
 		fmt.Fprintln(out, "The agent was interrupted.")
 	}
 	fmt.Fprintln(out, screen.Legend)

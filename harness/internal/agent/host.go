@@ -154,6 +154,9 @@ func (h *Host) start(ctx context.Context) error {
 		Admission: f.Admission.Open, Limit: int(f.Limit),
 		Window: f.Window, MaxSteps: f.MaxSteps, MaxFailures: maxFailures,
 	}
+	// The question offers "always" until the agent ends, so it must not be restored from the log.
+	answers := new(tool.Session)
+	h.config.Pipeline.Session = func(context.Context) *tool.Session { return answers }
 	if !h.printsLines() {
 		h.config.Stream = h.Screen.Say
 	}

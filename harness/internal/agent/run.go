@@ -184,7 +184,8 @@ func advise(err error, again string) error {
 	case again == "":
 		return err
 	case errors.Is(err, harness.ErrCutOff):
-		return fmt.Errorf("%w; ask for the rest, or raise the provider's limit with --request", err)
+		return fmt.Errorf("%w; ask for the rest, or raise the provider's limit with --request; "+
+			"if the context is full, set --window", err)
 	case errors.Is(err, harness.ErrLimit):
 		return fmt.Errorf("%w; if the agent is on the right track, %s", err, again)
 	case errors.Is(err, context.Canceled), errors.Is(err, openai.ErrUnavailable):
