@@ -1,0 +1,230 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool"
+)
+
+func TestMain(m *testing.M) {
+	if os.Getenv("SHOP_TEST_REPLICA") == "" {
+		os.Exit(m.Run())
+	}
+	go main()
+	_, _ = io.Copy(io.Discard, os.Stdin) // until the test ends in any way
+}
+
+// A replica is a process of the shop.
+type replica struct {
+	t    *testing.T
+	url  string
+	kill func()
+}
+
+func start(t *testing.T, dir, postgres string, flags ...string) *replica {
+	self, err := os.Executable()
+	require.NoError(t, err)
+	cmd := exec.Command(self, append(flags, "-port=0", "-data="+dir)...)
+	cmd.Env = append(os.Environ(), "SHOP_TEST_REPLICA=1", "SHOP_POSTGRES="+postgres)
+	cmd.Stderr = os.Stderr
+	_, err = cmd.StdinPipe()
+	require.NoError(t, err)
+	out, err := cmd.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, cmd.Start())
+	r := &replica{t: t}
+	r.kill = sync.OnceFunc(func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	})
+	t.Cleanup(r.kill)
+	_, err = fmt.Fscanf(out, "The shop listens on %s\n", &r.url)
+	require.NoError(t, err)
+	return r
+}
+
+// send sends a form, or a GET if there is none.
+func (r *replica) send(path, form string, changes ...func(*http.Request)) (status int, out reply) {
+	method := http.MethodPost
+	if form == "" {
+		method = http.MethodGet
+	}
+	request, err := http.NewRequest(method, r.url+path, strings.NewReader(form))
+	require.NoError(r.t, err)
+	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	for _, change := range changes {
+		change(request)
+	}
+	response, err := http.DefaultClient.Do(request)
+	require.NoError(r.t, err)
+	defer response.Body.Close()
+	if response.StatusCode == http.StatusOK {
+		require.NoError(r.t, json.NewDecoder(response.Body).Decode(&out))
+	}
+	return response.StatusCode, out
+}
+
+func (r *replica) say(session, message string) reply {
+	status, out := r.send(session, "message="+message)
+	assert.Equal(r.t, http.StatusOK, status)
+	return out
+}
+
+func newSession(tenant string) string { return "/" + tenant + "/" + strings.ToLower(rand.Text()) }
+
+func (r *replica) balance(tenant string) (balance int) {
+	_, err := fmt.Sscanf(r.say(newSession(tenant), "balance 7").Text, "Customer 7 has %d.", &balance)
+	require.NoError(r.t, err)
+	return balance
+}
+
+func testDatabase(t *testing.T) string {
+	url := os.Getenv("SHOP_TEST_POSTGRES")
+	if url == "" {
+		t.Skip("needs PostgreSQL: run make shop")
+	}
+	return url
+}
+
+// lostRewards lets 40 sessions at once reward customer 7 of two tenants.
+func lostRewards(t *testing.T, replicas ...*replica) int {
+	var sessions sync.WaitGroup
+	for i := range 20 {
+		r := replicas[i%len(replicas)]
+		sessions.Go(func() {
+			assert.Equal(t, "Customer 7 got 5. Customer 7 got 5.", r.say(newSession("north"), "reward 1, reward 2").Text)
+		})
+		sessions.Go(func() { assert.Equal(t, "Customer 7 got 5.", r.say(newSession("south"), "reward 1").Text) })
+	}
+	sessions.Wait()
+	stored := (replicas[0].balance("north") + replicas[0].balance("south")) / rewardAmount
+	t.Logf("%d of 60 rewards are stored", stored)
+	return 60 - stored
+}
+
+func TestOneProcessLosesNothing(t *testing.T) {
+	assert.Zero(t, lostRewards(t, start(t, t.TempDir(), "")))
+}
+
+func TestControlWithoutADomainLosesUpdates(t *testing.T) {
+	assert.Positive(t, lostRewards(t, start(t, t.TempDir(), "", "-no-domain")))
+}
+
+func TestTwoReplicasLoseNothing(t *testing.T) {
+	dir, url := t.TempDir(), testDatabase(t)
+	assert.Zero(t, lostRewards(t, start(t, dir, url), start(t, dir, url)))
+}
+
+func TestControlWithADomainForEachReplicaLosesUpdates(t *testing.T) {
+	dir := t.TempDir()
+	assert.Positive(t, lostRewards(t, start(t, dir, ""), start(t, dir, "")))
+}
+
+func TestRefundWaitsOverARestart(t *testing.T) {
+	dir := t.TempDir()
+	shop := start(t, dir, "")
+	asked := shop.say("/north/chat", "refund 1, balance 7, reward 3").Questions
+	require.Len(t, asked, 1)
+	assert.Equal(t, "Customer 7 has 0. Customer 8 has 5.", shop.say("/north/other", "balance 7, balance 8").Text)
+	shop.kill()
+
+	shop = start(t, dir, "")
+	_, listed := shop.send("/north/chat", "")
+	assert.Equal(t, asked, listed.Questions)
+	status, _ := shop.send("/south/chat/"+asked[0].ID, "answer=yes")
+	assert.Equal(t, http.StatusNotFound, status, "another tenant cannot answer")
+	_, answered := shop.send("/north/chat/"+asked[0].ID, "answer=always")
+	assert.Equal(t, reply{Text: "Customer 7 got 40. Customer 7 has 40. Customer 8 got 5."}, answered)
+
+	assert.Len(t, shop.say("/south/chat", "refund 1").Questions, 1, "always holds for one session")
+	assert.Equal(t, reply{Text: "Customer 7 got 25."}, shop.say("/north/chat", "refund 2"))
+	assert.Zero(t, shop.balance("south"))
+}
+
+func TestTwoReplicasGetOneAnswer(t *testing.T) {
+	dir, url, session := t.TempDir(), testDatabase(t), newSession("north")
+	first := start(t, dir, url)
+	asked := first.say(session, "refund 1, reward 1").Questions
+	require.Len(t, asked, 1)
+	first.kill()
+
+	replicas := []*replica{start(t, dir, url), start(t, dir, url)}
+	statuses := make([]int, len(replicas))
+	var requests sync.WaitGroup
+	for i, r := range replicas {
+		requests.Go(func() { statuses[i], _ = r.send(session+"/"+asked[0].ID, "answer=yes") })
+	}
+	requests.Wait()
+	assert.ElementsMatch(t, []int{http.StatusOK, http.StatusNotFound}, statuses)
+	assert.Equal(t, 40+rewardAmount, replicas[0].balance("north"))
+}
+
+func TestBadRequests(t *testing.T) {
+	shop := start(t, t.TempDir(), "")
+	missing := shop.say("/south/chat", "refund 3")
+	assert.Contains(t, missing.Text, "orders/3 does not exist")
+	assert.Empty(t, missing.Questions)
+	for path, form := range map[string]string{
+		"/north/..%2Fchat": "message=hello",
+		"/north/empty":     "message=",
+		"/north/long":      "message=" + strings.Repeat("x", 65<<10),
+		"/north/chat/id":   "answer=maybe",
+	} {
+		status, _ := shop.send(path, form)
+		assert.Equal(t, http.StatusBadRequest, status, path)
+	}
+	for _, fromAWebPage := range []func(*http.Request){
+		func(r *http.Request) { r.Host = "example.com" },
+		func(r *http.Request) { r.Header.Set("Origin", "https://example.com") },
+	} {
+		status, _ := shop.send("/north/chat", "message=reward 1", fromAWebPage)
+		assert.Equal(t, http.StatusForbidden, status)
+	}
+}
+
+func TestStoreRefusesAToolThatClaimsOnlyTheOrder(t *testing.T) {
+	ctx := context.WithValue(t.Context(), tenantKey{}, "north")
+	store, err := openStore(ctx, filepath.Join(t.TempDir(), "shop.db"))
+	require.NoError(t, err)
+	defer store.db.Close()
+	wrong, err := tool.New(tool.Spec[byID, string]{
+		Name:     "reward",
+		Classify: func(in byID) (plan.Call, error) { return plan.Writes(orderKey(in.ID)), nil },
+		Run:      shopTools{store}.reward,
+	})
+	require.NoError(t, err)
+	tools, err := tool.NewSet(wrong)
+	require.NoError(t, err)
+	results, err := tool.Run(ctx, tools, []tool.Call{{Name: "reward", Arguments: `{"id":1}`}})
+	require.NoError(t, err)
+	assert.True(t, results[0].IsError)
+	assert.Contains(t, results[0].Text(), "customers/7")
+}
+
+// The driver supports only the version of libc that it was generated with, and keywave requires one
+// too. README.md names the versions that agree.
+func TestSQLiteGetsItsOwnVersionOfLibc(t *testing.T) {
+	list := func(format, module string) string {
+		out, err := exec.Command("go", "list", "-m", "-f", format, module).Output()
+		require.NoError(t, err)
+		return strings.TrimSpace(string(out))
+	}
+	required, err := os.ReadFile(list("{{.GoMod}}", "modernc.org/sqlite"))
+	require.NoError(t, err)
+	assert.Contains(t, string(required), list("{{.Path}} {{.Version}}", "modernc.org/libc")+"\n")
+}
