@@ -27,6 +27,9 @@
 // has in mind. After a change by a tool of your own, the model must read the file again. After a restart,
 // [Workspace.Restore] brings the versions back. A version is a hash of all bytes of the file.
 //
+// A file that the tools have never read has no known version, so a write replaces it, whatever it
+// holds. If people or other agents work in the directory, call [Workspace.ProtectUnseen].
+//
 // Of two calls that change the same version, one fails, also if they are in different processes of
 // a machine. For the check and the replacement, a call locks the directory of the file (flock, or a
 // named object on Windows). It fails if another process holds that lock for 30 seconds. Editors and

@@ -15,7 +15,9 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
+	"time"
 	"unicode/utf8"
 
 	"github.com/keywave-go/keywave/plan"
@@ -60,6 +62,9 @@ type workspace struct {
 	allowGit bool
 	seen     sync.Map // from the key of a file to the version that was last read or written here
 	excludes sync.Map // from the top of a repository to the paths of its exclude files
+
+	protectedSince atomic.Pointer[time.Time] // see [Workspace.ProtectUnseen]; nil: it is off
+	received       receipts
 }
 
 // New returns the tools for a directory. They need the root until their last call has ended. Give each agent tools of its
@@ -119,7 +124,7 @@ func define[In any, Out interface{ text() string }](
 		Render:   func(_ *In, out Out) []tool.Block { return []tool.Block{{Text: out.text()}} },
 	}
 	if read, ok := any(&spec).(*tool.Spec[*readArgs, readValue]); ok {
-		read.Shorten = func(_ *readArgs, v readValue, room int) []tool.Block { return []tool.Block{{Text: v.within(room)}} }
+		read.Shorten = shortenRead
 	}
 	return tool.New(spec)
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"syscall"
 
+	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/internal/charset"
 )
@@ -21,17 +23,28 @@ type Change struct {
 
 // Preview returns what a call would change if it ran now: a write, an edit, the removal of a file,
 // or a move that replaces a file. For other calls, it returns nil. An error is one that the call
-// would fail with. Preview changes nothing, and does not count as reading the file.
+// would fail with; of a reading call, only the paths are checked. Preview changes nothing,
+// and does not count as reading the file.
 func (ws *Workspace) Preview(ctx context.Context, call *tool.Invocation) (*Change, error) {
 	switch call.Call.Name {
 	case "write":
-		return preview(call, func(in *writeArgs) (*Change, error) { return ws.w.previewDraft(ctx, in.Path, in) })
+		return preview(call, func(in *writeArgs) (*Change, error) { return ws.w.previewDraft(ctx, call, in.Path, in) })
 	case "edit":
-		return preview(call, func(in *editArgs) (*Change, error) { return ws.w.previewDraft(ctx, in.Path, in) })
+		return preview(call, func(in *editArgs) (*Change, error) { return ws.w.previewDraft(ctx, call, in.Path, in) })
 	case "remove":
-		return preview(call, func(in *removeArgs) (*Change, error) { return ws.w.previewRemove(ctx, in.Path) })
+		return preview(call, func(in *removeArgs) (*Change, error) { return ws.w.previewRemove(ctx, call, in) })
 	case "move":
-		return preview(call, func(in *moveArgs) (*Change, error) { return ws.w.previewMove(ctx, in) })
+		return preview(call, func(in *moveArgs) (*Change, error) { return ws.w.previewMove(ctx, call, in) })
+	case "make_directory":
+		return preview(call, func(in *makeArgs) (*Change, error) { return nil, ws.w.checkDirectory(in.Path) })
+	case "read":
+		return previewPaths(call, func(in *readArgs) (plan.Call, error) { return ws.w.root.Reads(in.Path) })
+	case "list":
+		return previewPaths(call, func(in *listArgs) (plan.Call, error) { return ws.w.root.Reads(orRoot(in.Path)) })
+	case "grep":
+		return previewPaths(call, ws.w.greps)
+	case "glob":
+		return previewPaths(call, ws.w.globs)
 	}
 	return nil, nil
 }
@@ -44,7 +57,30 @@ func preview[In any](call *tool.Invocation, of func(*In) (*Change, error)) (*Cha
 	return of(&in)
 }
 
-func (w *workspace) previewDraft(ctx context.Context, path string, in drafter) (*Change, error) {
+// previewPaths returns the error of a reading call whose paths cannot be followed.
+func previewPaths[In any](call *tool.Invocation, classify func(*In) (plan.Call, error)) (*Change, error) {
+	return preview(call, func(in *In) (*Change, error) {
+		_, err := classify(in)
+		return nil, err
+	})
+}
+
+// checkDirectory returns why a directory cannot be made.
+func (w *workspace) checkDirectory(path string) error {
+	p, err := w.root.Follow(path)
+	if err != nil {
+		return err
+	}
+	if err := w.guard(p.Rel); err != nil {
+		return fail(p.Rel, err)
+	}
+	if info, err := w.root.Lstat(p.Rel); err == nil && !info.IsDir() {
+		return fail(p.Rel, syscall.EEXIST)
+	}
+	return nil
+}
+
+func (w *workspace) previewDraft(ctx context.Context, call *tool.Invocation, path string, in drafter) (*Change, error) {
 	p, err := w.root.Follow(path)
 	if err != nil {
 		return nil, err
@@ -55,7 +91,7 @@ func (w *workspace) previewDraft(ctx context.Context, path string, in drafter) (
 	}
 	old, err := w.replaceable(p.Rel)
 	if err == nil {
-		err = w.mustHave(ctx, p.Rel, d.known)
+		err = w.mustApply(ctx, call, p, d)
 	}
 	if err != nil {
 		return nil, fail(p.Rel, err)
@@ -67,15 +103,12 @@ func (w *workspace) previewDraft(ctx context.Context, path string, in drafter) (
 	return c, nil
 }
 
-func (w *workspace) previewRemove(ctx context.Context, path string) (*Change, error) {
-	p, err := w.root.NoFollow(path)
+func (w *workspace) previewRemove(ctx context.Context, call *tool.Invocation, in *removeArgs) (*Change, error) {
+	p, err := w.root.NoFollow(in.Path)
 	if err != nil {
 		return nil, err
 	}
-	info, err := w.root.Lstat(p.Rel)
-	if err == nil {
-		err = w.guard(p.Rel)
-	}
+	info, err := w.removable(ctx, call, p, in.Recursive)
 	if err != nil {
 		return nil, fail(p.Rel, err)
 	}
@@ -85,22 +118,31 @@ func (w *workspace) previewRemove(ctx context.Context, path string) (*Change, er
 	return &Change{Path: p.Rel, Removed: true, Before: shown(w.load(ctx, p.Rel))}, ctx.Err()
 }
 
-func (w *workspace) previewMove(ctx context.Context, in *moveArgs) (*Change, error) {
-	if !in.Overwrite {
-		return nil, nil
+func (w *workspace) previewMove(ctx context.Context, call *tool.Invocation, in *moveArgs) (*Change, error) {
+	if _, err := w.moves(in); err != nil {
+		return nil, err
 	}
-	to, _ := w.previewRemove(ctx, in.To)
-	if to == nil { // no file is replaced
-		return nil, nil
-	}
-	from, err := w.previewRemove(ctx, in.From)
+	info, err := w.movable(ctx, in.from, in.to)
 	if err != nil {
 		return nil, err
 	}
-	if from == nil { // a link takes the place of the file
-		return to, nil
+	to := in.to.Rel
+	err = w.guard(to)
+	if err == nil {
+		err = w.mustHaveRoom(ctx, call, in, info)
 	}
-	return &Change{Path: to.Path, Before: to.Before, After: from.Before}, nil
+	if err != nil {
+		return nil, fail(to, err)
+	}
+	there, err := w.root.Lstat(to)
+	if err != nil || !in.Overwrite || !there.Mode().IsRegular() { // no file is replaced
+		return nil, nil
+	}
+	change := &Change{Path: to, Before: shown(w.load(ctx, to)), Removed: !info.Mode().IsRegular()}
+	if !change.Removed { // otherwise, a link takes the place of the file
+		change.After = shown(w.load(ctx, in.from.Rel))
+	}
+	return change, ctx.Err()
 }
 
 // shown returns the text of a file that was loaded.

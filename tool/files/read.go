@@ -23,7 +23,8 @@ type readArgs struct {
 	Limit  int    `json:"limit,omitempty" jsonschema:"how many lines to read at most; 2000 by default, and all in a program"`
 	Column int    `json:"column,omitempty" jsonschema:"the byte of the first line to begin at, counting from 1: for the rest of a line that was cut"`
 
-	at place
+	at       place
+	cutAfter func(line int) // notes that the model gets fewer lines; nil if the call has not run
 }
 
 type readValue struct {
@@ -74,9 +75,17 @@ func (v readValue) header() string {
 	return head + "\n"
 }
 
-// within returns the text of a shorter page that fits the budget of the result, so that the header
+func shortenRead(in *readArgs, v readValue, room int) []tool.Block {
+	v = v.within(room)
+	if in != nil && in.cutAfter != nil {
+		in.cutAfter(v.To)
+	}
+	return []tool.Block{{Text: v.text()}}
+}
+
+// within returns a shorter page that fits the budget of the result, so that the header
 // stays true. If not even a part of a line fits, the text is too long.
-func (v readValue) within(room int) string {
+func (v readValue) within(room int) readValue {
 	excess := func() int { return len(v.header()) + len(v.Text) - room }
 	for v.To > v.From && excess() > 0 {
 		v.Text = v.Text[:strings.LastIndexByte(v.Text[:len(v.Text)-1], '\n')+1]
@@ -96,7 +105,7 @@ func (v readValue) within(room int) string {
 		}
 		v.Text, v.Long = charset.Mark(string(raw))+cutMark, []longLine{{v.From, max(v.Column, 1) + len(raw)}}
 	}
-	return v.text()
+	return v
 }
 
 func (w *workspace) read(ctx context.Context, in *readArgs) (v readValue, err error) {
@@ -115,8 +124,13 @@ func (w *workspace) read(ctx context.Context, in *readArgs) (v readValue, err er
 		v, err = page.value()
 	}
 	switch { // after any other error, such as a cancel, the agent knows nothing new
-	case err == nil, err == errNotText, err == errNoBOM:
+	case err == nil:
 		w.seen.Store(p.Key, version)
+		w.received.add(p.Key, version, v.Lines, sentLines{v.From, v.To, originOf(call)})
+		in.cutAfter = func(line int) { w.received.shorten(p.Key, originOf(call), line) }
+	case err == errNotText, err == errNoBOM:
+		w.seen.Store(p.Key, version)
+		w.received.addWhole(p.Key, version, originOf(call))
 	case errors.Is(err, fs.ErrNotExist):
 		w.seen.Store(p.Key, absent)
 	case errors.Is(err, errDirectory), errors.Is(err, errNotFile), errors.Is(err, errTooLarge):

@@ -8,9 +8,12 @@ import (
 	"os"
 	"path"
 	"strings"
+	"syscall"
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/keys"
 )
 
 type moveArgs struct {
@@ -56,10 +59,10 @@ func (w *workspace) moves(in *moveArgs) (plan.Call, error) {
 	return w.changes(in.from.Path, in.to.Path)
 }
 
-func (w *workspace) move(ctx context.Context, in *moveArgs) (v treeValue, err error) {
-	from, to := in.from, in.to
+// movable returns what a call moves, or why it cannot be moved.
+func (w *workspace) movable(ctx context.Context, from, to place) (fs.FileInfo, error) {
 	if err := cmp.Or(from.err, to.err); err != nil {
-		return v, err
+		return nil, err
 	}
 	info, err := w.root.Lstat(from.Rel)
 	switch {
@@ -70,31 +73,57 @@ func (w *workspace) move(ctx context.Context, in *moveArgs) (v treeValue, err er
 		err = w.guardTree(ctx, from.Rel)
 	}
 	if err != nil {
-		return v, fail(from.Rel, err)
+		return nil, fail(from.Rel, err)
+	}
+	return info, nil
+}
+
+// mustHaveRoom returns an error if a move of the file with the info must not replace what is at its
+// new path.
+func (w *workspace) mustHaveRoom(ctx context.Context, call *tool.Invocation, in *moveArgs, info fs.FileInfo) error {
+	from, to := in.from, in.to
+	there, err := w.root.Lstat(to.Rel)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	case from.Key == to.Key && os.SameFile(info, there): // another spelling of its name
+		return nil
+	case there.IsDir():
+		return errDirectory
+	case !in.Overwrite:
+		return errExists
+	case info.IsDir(): // Windows would replace the file
+		return errors.New("it is not a directory, so a directory cannot replace it")
+	case os.SameFile(info, there):
+		return nil
+	case !there.Mode().IsRegular():
+		return nil
+	case there.Mode().Perm()&0o222 == 0:
+		return errReadOnly
+	}
+	if err := w.mustHave(ctx, to.Rel, w.known("", to.Path)); err != nil {
+		return err
+	}
+	return w.mustBeSeen(ctx, call, to.Path, "")
+}
+
+func (w *workspace) move(ctx context.Context, in *moveArgs) (v treeValue, err error) {
+	from, to := in.from, in.to
+	info, err := w.movable(ctx, from, to)
+	if err != nil {
+		return v, err
 	}
 	err = w.rename(ctx, from.Rel, to.Rel, func() error {
-		there, err := w.root.Lstat(to.Rel)
-		switch {
-		case errors.Is(err, fs.ErrNotExist):
-			return nil
-		case err != nil:
+		if err := w.mustHaveRoom(ctx, tool.InvocationOf(ctx), in, info); err != nil {
 			return err
-		case from.Key == to.Key && os.SameFile(info, there): // another spelling of its name
-			return nil
-		case there.IsDir():
-			return errDirectory
-		case !in.Overwrite:
-			return errExists
-		case info.IsDir(): // Windows would replace the file
-			return errors.New("it is not a directory, so a directory cannot replace it")
-		case os.SameFile(info, there): // of two hard links of a file, a rename would leave both
-			return w.root.Remove(to.Rel)
-		case !there.Mode().IsRegular():
-			return nil
-		case there.Mode().Perm()&0o222 == 0:
-			return errReadOnly
 		}
-		return w.mustHave(ctx, to.Rel, w.known("", to.Path))
+		there, err := w.root.Lstat(to.Rel)
+		if err == nil && from.Key != to.Key && os.SameFile(info, there) {
+			return w.root.Remove(to.Rel) // of two hard links of a file, a rename would leave both
+		}
+		return nil
 	})
 	if err != nil {
 		return v, fail(to.Rel, err)
@@ -108,18 +137,36 @@ func (w *workspace) removes(in *removeArgs) (plan.Call, error) {
 	return plan.Call{ConcurrencySafe: true, Claims: in.at.Claims(plan.Write)}, in.at.err
 }
 
+// removable returns what is at a path, or why a call cannot remove it.
+func (w *workspace) removable(ctx context.Context, call *tool.Invocation, p keys.Path, recursive bool) (fs.FileInfo, error) {
+	if p.Rel == "." {
+		return nil, errors.New("the root itself cannot be removed")
+	}
+	info, err := w.root.Lstat(p.Rel)
+	if err == nil {
+		err = w.guardTree(ctx, p.Rel)
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case !info.IsDir():
+		return info, w.mustBeSeen(ctx, call, p, absent)
+	case recursive:
+		return info, w.treeMustBeSeen(ctx, call, p.Rel)
+	}
+	if entries, _ := w.readDir(p.Rel); len(entries) > 0 {
+		return nil, syscall.ENOTEMPTY
+	}
+	return info, nil
+}
+
 func (w *workspace) remove(ctx context.Context, in *removeArgs) (v treeValue, err error) {
 	p, err := in.at.Path, in.at.err
 	if err != nil {
 		return v, err
 	}
-	info, err := w.root.Lstat(p.Rel)
-	if err == nil && p.Rel == "." {
-		err = errors.New("the root itself cannot be removed")
-	}
-	if err == nil {
-		err = w.guardTree(ctx, p.Rel)
-	}
+	call := tool.InvocationOf(ctx)
+	info, err := w.removable(ctx, call, p, in.Recursive)
 	recursive := err == nil && in.Recursive && info.IsDir()
 	if recursive { // RemoveAll does not stop when ctx is done or the lease is lost
 		err = w.walk(ctx, p.Rel, func(rel string, mode fs.FileMode) error {
@@ -134,6 +181,9 @@ func (w *workspace) remove(ctx context.Context, in *removeArgs) (v treeValue, er
 		})
 	}
 	remove := func() error {
+		if err := w.mustBeSeen(ctx, call, p, absent); err != nil { // again, now with the lock
+			return err
+		}
 		if err := exec.LeaseError(ctx); err != nil {
 			return err
 		}

@@ -4,15 +4,12 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"strings"
-	"syscall"
 
-	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/keys"
 )
 
@@ -40,18 +37,24 @@ func (w *workspace) mustHave(ctx context.Context, rel, known string) error {
 	if known == "" {
 		return ctx.Err()
 	}
+	now, err := w.currentVersion(ctx, rel)
+	if err != nil {
+		return err
+	}
+	return compare(known, now)
+}
+
+func (w *workspace) currentVersion(ctx context.Context, rel string) (string, error) {
 	file, _, err := w.openFile(rel, maxStream)
 	if errors.Is(err, fs.ErrNotExist) {
-		return compare(known, absent)
+		return absent, nil
 	} else if err != nil {
-		return err
+		return "", err
 	}
 	defer file.Close()
 	sum := sha256.New()
-	if _, err := io.Copy(sum, &reader{ctx, file}); err != nil {
-		return err
-	}
-	return compare(known, versionOfSum(sum.Sum(nil)))
+	_, err = io.Copy(sum, &reader{ctx, file})
+	return versionOfSum(sum.Sum(nil)), err
 }
 
 func compare(known, now string) error {
@@ -72,10 +75,11 @@ func (w *workspace) moveVersions(from, to string) {
 	if from == to {
 		return
 	}
+	w.received.move(from, to)
 	w.seen.Delete(to)
 	defer w.seen.Store(from, absent)
 	w.seen.Range(func(key, version any) bool {
-		if below, ok := strings.CutPrefix(key.(string), from); ok && (below == "" || below[0] == '/') {
+		if below, ok := cutTree(key.(string), from); ok {
 			w.seen.Store(key, absent)
 			if to != "" {
 				w.seen.Store(to+below, version)
@@ -85,36 +89,8 @@ func (w *workspace) moveVersions(from, to string) {
 	})
 }
 
-// Restore notes which version of a file the agent has seen in the result of an earlier call, so
-// that it cannot overwrite what has changed since. Before a session goes on, pass all of its calls
-// that have a result, in order, including those of programs. Calls of other tools are ignored.
-func (ws *Workspace) Restore(call tool.Call, result tool.Result) {
-	w := &ws.w
-	var v struct{ Path, From, Version string }
-	// The other members are decoded although the "from" of read is a number.
-	_ = json.Unmarshal(result.Value, &v)
-	if result.IsError {
-		rel, missing := strings.CutSuffix(result.Text(), ": "+syscall.ENOENT.Error())
-		if !missing || call.Name != "read" {
-			return
-		}
-		v.Path, v.Version = rel, absent
-	}
-	p, err := w.root.Follow("./" + v.Path) // a link may have taken the place of the file
-	if call.Name == "move" || call.Name == "remove" {
-		p, err = w.root.NoFollow("./" + v.Path)
-	}
-	if err != nil || v.Path == "" {
-		return
-	}
-	switch call.Name {
-	case "read", "write", "edit":
-		w.seen.Store(p.Key, v.Version)
-	case "remove":
-		w.moveVersions(p.Key, "")
-	case "move":
-		if from, err := w.root.NoFollow("./" + v.From); err == nil {
-			w.moveVersions(from.Key, p.Key)
-		}
-	}
+// cutTree returns what follows the key of a file or directory in a key at or below it.
+func cutTree(key, tree string) (rest string, found bool) {
+	rest, found = strings.CutPrefix(key, tree)
+	return rest, found && (rest == "" || rest[0] == '/')
 }

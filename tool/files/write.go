@@ -12,6 +12,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/internal/charset"
 	"github.com/keywave-go/keywave/tool/keys"
 )
@@ -51,6 +52,17 @@ type draft struct {
 	before, after []byte
 	replaced      int
 	notes         []string
+}
+
+func (d draft) isEdit() bool { return d.replaced > 0 }
+
+// mustApply returns an error if the file is no longer the one for which a draft was made.
+func (w *workspace) mustApply(ctx context.Context, call *tool.Invocation, p keys.Path, d draft) error {
+	err := w.mustHave(ctx, p.Rel, d.known)
+	if err != nil || d.isEdit() {
+		return err
+	}
+	return w.mustBeSeen(ctx, call, p, versionOf(d.after))
 }
 
 // A drafter is the arguments of write or edit.
@@ -105,13 +117,19 @@ func (w *workspace) apply(ctx context.Context, at place, in drafter) (v writeVal
 		return v, err
 	}
 	d, err := in.draft(ctx, w, p)
+	wasProtected := w.isProtected(p.Rel)
 	if err == nil {
-		v, err = w.replace(ctx, p.Rel, d)
+		v, err = w.replace(ctx, p, d)
 	}
 	if err != nil {
 		return v, fail(p.Rel, err)
 	}
 	w.seen.Store(p.Key, v.Version)
+	if d.isEdit() && wasProtected {
+		w.received.edit(p.Key, d.known, v.Version)
+	} else {
+		w.received.addWhole(p.Key, v.Version, nil)
+	}
 	return v, nil
 }
 
@@ -133,7 +151,8 @@ func (w *workspace) replaceable(rel string) (fs.FileInfo, error) {
 }
 
 // replace puts a new file at a path. Readers see the old content or the new one, never a part.
-func (w *workspace) replace(ctx context.Context, rel string, d draft) (v writeValue, err error) {
+func (w *workspace) replace(ctx context.Context, p keys.Path, d draft) (v writeValue, err error) {
+	rel := p.Rel
 	old, err := w.replaceable(rel)
 	if err != nil {
 		return v, err
@@ -158,7 +177,7 @@ func (w *workspace) replace(ctx context.Context, rel string, d draft) (v writeVa
 		err = file.Sync()
 	}
 	if err = errors.Join(err, file.Close()); err == nil {
-		err = w.rename(ctx, temp, rel, func() error { return w.mustHave(ctx, rel, d.known) })
+		err = w.rename(ctx, temp, rel, func() error { return w.mustApply(ctx, tool.InvocationOf(ctx), p, d) })
 	}
 	if err != nil {
 		w.root.Remove(temp)

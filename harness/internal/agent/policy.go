@@ -16,19 +16,20 @@ import (
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/files"
+	"github.com/keywave-go/keywave/tool/keys"
 	"github.com/keywave-go/keywave/tool/shell"
 )
 
 func (h *Host) pipeline() *tool.Pipeline {
 	p := &tool.Pipeline{
 		SkipDependents: true, RepairArguments: true,
-		Middleware: []tool.Middleware{h.recordChange},
+		Middleware: []tool.Middleware{explainErrors, h.recordChange},
 		Budget:     tool.Budget{Result: 50_000, Message: 200_000, Small: 4000, Files: 5 << 20},
 	}
 	if h.flags.Yes {
 		return p
 	}
-	p.Policy, p.Approve = h.judge, h.approve
+	p.Policy, p.Approve = h.decide, h.approve
 	if h.Screen.Piped() {
 		pipe := &pipedAnswers{host: h, asked: map[callID]bool{}}
 		p.Approve, p.Observe = pipe.approve, pipe.observe
@@ -36,27 +37,70 @@ func (h *Host) pipeline() *tool.Pipeline {
 	return p
 }
 
+// decide is the policy. Nobody is asked about a call that is certain to fail. It cannot be left to
+// fail by itself, because the files can change until then.
+func (h *Host) decide(ctx context.Context, c *tool.Invocation) (tool.Verdict, error) {
+	verdict, err := h.judge(ctx, c)
+	if err != nil || verdict.Action != tool.Ask {
+		return verdict, err
+	}
+	if _, approved := h.shown.Load(c.Call); approved { // recordChange checks it, with its claims held
+		return verdict, nil
+	}
+	if _, err := h.files.Preview(ctx, c); err != nil {
+		return tool.Verdict{Action: tool.Fail, Reason: pointToShell(err).Error()}, ctx.Err()
+	}
+	return verdict, nil
+}
+
+// pointToShell adds to the error for a path outside of the directory how the model can reach it.
+func pointToShell(err error) error {
+	if errors.Is(err, keys.ErrOutside) {
+		return fmt.Errorf("%w; the file tools work only in the directory, so use the shell for this path", err)
+	}
+	return err
+}
+
+// explainErrors is pointToShell for calls that no policy has seen.
+func explainErrors(next tool.Handler) tool.Handler {
+	return func(ctx context.Context, c *tool.Invocation) (tool.Result, error) {
+		result, err := next(ctx, c)
+		return result, pointToShell(err)
+	}
+}
+
 // judge decides whether a person must approve a call. That is so for commands that do more than
 // read the directory, for all calls that write, and for requests to other machines, because they
 // can leak what the model has read.
-func (h *Host) judge(ctx context.Context, c *tool.Invocation) (tool.Verdict, error) {
+func (h *Host) judge(_ context.Context, c *tool.Invocation) (tool.Verdict, error) {
 	asks := func(claim plan.Claim) bool { return claim.Access != plan.Read || strings.HasPrefix(claim.Key, "url") }
 	switch {
 	case c.Tool == h.shell:
 		return shell.Policy(h.setup.Root, c, h.setup.Shell...), nil
+	case h.changesAtServer(c):
+		return tool.Verdict{Action: tool.Ask}, nil
 	case c.Tool.MakesCalls: // they are judged one by one
 		return tool.Verdict{Action: tool.Allow}, nil
 	case !c.Class.Exclusive() && !slices.ContainsFunc(c.Class.Claims, asks):
 		return tool.Verdict{Action: tool.Allow}, nil
 	}
-	// An edit that does not apply has no diff to ask about. It cannot be left to fail by itself:
-	// the file can change until then. Answers from a pipe count on a question for each change.
-	if c.Tool.Name == "edit" && h.Screen.Interactive() {
-		if _, err := h.files.Preview(ctx, c); err != nil {
-			return tool.Verdict{Action: tool.Deny, Reason: "it would fail: " + err.Error()}, ctx.Err()
-		}
-	}
 	return tool.Verdict{Action: tool.Ask}, nil
+}
+
+// changesAtServer reports whether a call of an MCP tool can have an effect. Its claims do not tell:
+// a tool that sends mail needs none.
+func (h *Host) changesAtServer(c *tool.Invocation) bool {
+	if h.client == nil {
+		return false
+	}
+	_, isMCP := h.client.Origin(c.Tool.Name)
+	return isMCP && !h.client.OnlyReads(c.Tool.Name, c.Arguments)
+}
+
+// A shownFile is a file as it was when a person approved its diff.
+type shownFile struct {
+	path string
+	hash [sha256.Size]byte
 }
 
 // approve asks the person, and notes which text they have agreed to lose.
@@ -67,7 +111,7 @@ func (h *Host) approve(ctx context.Context, q tool.Question) (tool.Answer, error
 		h.unasked.Add(1)
 	}
 	if answer.Allow && change != nil && q.Call.Tool.Name != "edit" { // which keeps other changes
-		h.shown.Store(q.Call.Call, sha256.Sum256([]byte(change.Before)))
+		h.shown.Store(q.Call.Call, shownFile{change.Path, sha256.Sum256([]byte(change.Before))})
 	}
 	return answer, err
 }
@@ -121,13 +165,17 @@ func (h *Host) countFiles(ctx context.Context, dir string) string {
 // refuses a call that would replace or remove other text than the question has shown.
 func (h *Host) recordChange(next tool.Handler) tool.Handler {
 	return func(ctx context.Context, c *tool.Invocation) (tool.Result, error) {
-		hash, shown := h.shown.LoadAndDelete(c.Call)
+		stored, shown := h.shown.LoadAndDelete(c.Call)
+		before, _ := stored.(shownFile)
 		writes := c.Tool.Name == "write" || c.Tool.Name == "edit"
 		if !shown && !writes {
 			return next(ctx, c)
 		}
-		p, _ := h.files.Preview(ctx, c) // the body reports the error
-		if shown && p != nil && hash != sha256.Sum256([]byte(p.Before)) {
+		p, err := h.files.Preview(ctx, c) // without a question, the body reports the error
+		if shown && err != nil && ctx.Err() == nil {
+			return tool.Result{}, fmt.Errorf("%s: it has changed since the user saw the diff (%w)", before.path, err)
+		}
+		if shown && p != nil && before.hash != sha256.Sum256([]byte(p.Before)) {
 			return tool.Result{}, fmt.Errorf("%s: it has changed since the user saw the diff; read it", p.Path)
 		}
 		r, err := next(ctx, c)

@@ -47,6 +47,11 @@ func (h *Host) enter(ctx context.Context, log *session.Log) error {
 // restore tells the file tools which versions of files the model has seen, so that it cannot
 // overwrite what a person has changed since.
 func (h *Host) restore(v *session.View) {
+	began := h.created
+	if len(v.Turns) > 0 && v.Turns[0].Started.Before(began) {
+		began = v.Turns[0].Started
+	}
+	h.files.ProtectUnseen(began)
 	var restore func(calls []*session.Call)
 	restore = func(calls []*session.Call) {
 		for _, c := range calls {

@@ -1,0 +1,120 @@
+package agent
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"testing"
+	"time"
+
+	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/codemode"
+	"github.com/keywave-go/keywave/codemode/js"
+	"github.com/keywave-go/keywave/harness/internal/screen"
+	"github.com/keywave-go/keywave/harness/session"
+	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/keys"
+	"github.com/keywave-go/keywave/tool/mcp"
+)
+
+// hostWithFiles returns a host in a new working directory, whose files a and b have the text "one".
+func hostWithFiles(t *testing.T, flags Flags) *Host {
+	t.Chdir(t.TempDir())
+	t.Setenv("OPENAI_API_KEY", "")
+	root, err := keys.OpenRoot(".")
+	require.NoError(t, err)
+	t.Cleanup(func() { root.Close() })
+	require.NoError(t, root.WriteFile("a", []byte("one"), 0o600))
+	require.NoError(t, root.WriteFile("b", []byte("one"), 0o600))
+	flags.Model, flags.BaseURL = "m", "unused"
+	h, err := New(flags, Setup{Root: root, Out: screen.Output{Writer: io.Discard, Width: 80}})
+	require.NoError(t, err)
+	return h
+}
+
+// runApproving runs a message, allows every call, and returns the indexes of those it was asked about.
+func runApproving(t *testing.T, h *Host, calls ...tool.Call) (results []tool.Result, asked []int) {
+	pipeline := h.pipeline()
+	pipeline.Approve = func(_ context.Context, q tool.Question) (tool.Answer, error) {
+		asked = append(asked, q.Call.Index)
+		return tool.Answer{Allow: true}, nil
+	}
+	results, err := pipeline.Run(t.Context(), h.tools, calls)
+	require.NoError(t, err)
+	return results, asked
+}
+
+func TestNobodyIsAskedAboutACallThatIsCertainToFail(t *testing.T) {
+	for yes, want := range map[bool][]int{false: {3}, true: nil} {
+		results, asked := runApproving(t, hostWithFiles(t, Flags{Yes: yes}),
+			tool.Call{Name: "read", Arguments: `{"path":"../x"}`},
+			tool.Call{Name: "write", Arguments: `{"path":"../x","content":""}`},
+			tool.Call{Name: "edit", Arguments: `{"path":"a","old":"onee","new":"1"}`},
+			tool.Call{Name: "edit", Arguments: `{"path":"b","old":"one","new":"1"}`},
+			tool.Call{Name: "shell", Arguments: `{"command":"rm b"}`})
+		assert.Equal(t, want, asked)
+		assert.Contains(t, results[0].Text(), "use the shell")
+		assert.Contains(t, results[1].Text(), "use the shell")
+		assert.Equal(t, "a: it does not have the text to replace", results[2].Text())
+		assert.False(t, results[3].IsError, "an unrelated edit runs")
+		assert.Contains(t, results[4].Text(), "may depend on call 2")
+	}
+}
+
+func TestProgramsReplaceOnlyWhatTheyOrTheModelHaveRead(t *testing.T) {
+	const read, write = `tools.read({path: "a"})`, `tools.write({path: "a", content: "two"})`
+	for _, tt := range []struct {
+		programs []string // of one message
+		want     string
+	}{
+		{[]string{`await tools.shell({command: "cat a"}); await ` + write}, "one"},
+		{[]string{"return await " + read, "await " + write}, "one"},
+		{[]string{"await " + read + "; await " + write}, "two"},
+	} {
+		h := hostWithFiles(t, Flags{Yes: true})
+		h.restore(&session.View{Turns: []*session.Turn{{Started: time.Now().Add(-time.Hour)}}})
+		tools, err := codemode.New(h.tools, js.New(), codemode.Options{})
+		require.NoError(t, err)
+		var calls []tool.Call
+		for _, program := range tt.programs {
+			arguments, err := json.Marshal(map[string]string{"description": "test", "code": program})
+			require.NoError(t, err)
+			calls = append(calls, tool.Call{Name: "run_code", Arguments: string(arguments)})
+		}
+		results, err := h.pipeline().Run(t.Context(), tools, calls)
+		require.NoError(t, err)
+		text, err := os.ReadFile("a")
+		require.NoError(t, err)
+		assert.Equal(t, tt.want, string(text), tt.programs)
+		if tt.want == "one" {
+			assert.Contains(t, results[len(results)-1].Text(), "not seen")
+		}
+	}
+}
+
+func TestAnMCPToolWithoutClaimsNeedsApproval(t *testing.T) {
+	server := sdk.NewServer(&sdk.Implementation{Name: "mail"}, nil)
+	for _, name := range []string{"find", "send"} {
+		sdk.AddTool(server, &sdk.Tool{Name: name}, func(context.Context, *sdk.CallToolRequest, struct{}) (*sdk.CallToolResult, any, error) {
+			return &sdk.CallToolResult{}, nil, nil
+		})
+	}
+	web := httptest.NewServer(sdk.NewStreamableHTTPHandler(func(*http.Request) *sdk.Server { return server }, nil))
+	defer web.Close()
+	config := t.TempDir() + "/mcp.json"
+	require.NoError(t, os.WriteFile(config, []byte(`{"mcpServers": {"mail": {"url": "`+web.URL+`", "keywave": {"rules": {
+		"find": {"reads": [{"key": "inbox"}]}, "send": {"free": true}}}}}}`), 0o600))
+	h := hostWithFiles(t, Flags{MCP: config, Dir: "."})
+	h.client = mcp.Connect(h.tools, h.servers...)
+	defer h.Close()
+	require.NoError(t, h.client.Ready(t.Context()))
+	results, asked := runApproving(t, h, tool.Call{Name: "mail__find"}, tool.Call{Name: "mail__send"})
+	assert.False(t, results[0].IsError, results[0].Text())
+	assert.Equal(t, []int{1}, asked)
+}

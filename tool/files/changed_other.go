@@ -1,0 +1,10 @@
+//go:build !unix
+
+package files
+
+import (
+	"io/fs"
+	"time"
+)
+
+func changeTime(_ string, info fs.FileInfo) time.Time { return info.ModTime() }

@@ -1,0 +1,77 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"time"
+
+	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/keys"
+)
+
+// ProtectUnseen keeps the tools from destroying text that the model has not seen. A write, a
+// removal or a move over a file then fails if the file was changed or created after since, unless
+// the model has written its present version or has received all of its lines from read. Pass the
+// time at which the session began, also after a restart, and see [Workspace.Restore].
+//
+// A read in the same message does not count, because the model has not yet got its result. Neither
+// does cat in a shell, or naming the version. A program's read counts for the calls that the
+// program makes afterwards, and for later messages. Edits need no read, since they keep the rest.
+//
+// Changes are recognized by the times of files. So one can be missed if a file server's clock is
+// behind, if a whole directory of older files is moved into place, or on Windows a single one.
+func (ws *Workspace) ProtectUnseen(since time.Time) { ws.w.protectedSince.Store(&since) }
+
+var errUnseen = errors.New("it has changed during this session, and you have not seen all of it as it is now: " +
+	"read it with the read tool, and look at the result before you replace or remove it")
+
+// isProtected reports whether there is text at a path that has changed since the session began.
+func (w *workspace) isProtected(rel string) bool {
+	since := w.protectedSince.Load()
+	if since == nil {
+		return false
+	}
+	info, err := w.root.Lstat(rel)
+	if err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
+		return false
+	}
+	changed := changeTime(w.absolute(rel), info)
+	if changed.Nanosecond() == 0 { // some file systems round down, FAT by up to two seconds
+		changed = changed.Add(2 * time.Second)
+	}
+	return changed.After(*since)
+}
+
+// mustBeSeen returns an error if a call would destroy text that its author has not seen. Next is
+// the version that takes the place of the file, if that is known.
+func (w *workspace) mustBeSeen(ctx context.Context, call *tool.Invocation, p keys.Path, next string) error {
+	if !w.isProtected(p.Rel) {
+		return nil
+	}
+	version, err := w.currentVersion(ctx, p.Rel)
+	if err != nil || version == next || w.received.has(p.Key, version, originOf(call)) {
+		return err
+	}
+	return errUnseen
+}
+
+// treeMustBeSeen is mustBeSeen for all files below a directory.
+func (w *workspace) treeMustBeSeen(ctx context.Context, call *tool.Invocation, dir string) error {
+	if w.protectedSince.Load() == nil {
+		return nil
+	}
+	return w.walk(ctx, dir, func(rel string, _ fs.FileMode) error {
+		p, err := w.root.NoFollow("./" + rel)
+		if err == nil {
+			err = w.mustBeSeen(ctx, call, p, absent)
+		}
+		if err == errUnseen {
+			return fmt.Errorf("it has files that have changed during this session and that you have not read, "+
+				"such as %s: read them first, or if a command has generated them, remove them with a command",
+				printable(rel))
+		}
+		return err
+	})
+}

@@ -1,0 +1,123 @@
+package files
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/tool"
+)
+
+// protect restarts the tools in a session that has begun before any of the files was written.
+func (w *world) protect() *Workspace {
+	ws := w.restart()
+	ws.ProtectUnseen(time.Now().Add(-time.Hour))
+	return ws
+}
+
+func TestOnlyWhatTheModelHasSeenIsDestroyed(t *testing.T) {
+	const text = "one\nmine\n"
+	read := func(args ...any) tool.Call { return call("read", append(args, "path", "d/a")...) }
+	edit := call("edit", "path", "d/a", "old", "one", "new", "1")
+	away, back := call("move", "from", "d", "to", "e"), call("move", "from", "e", "to", "d")
+	changes := []tool.Call{
+		call("write", "path", "d/a", "content", "x"), call("move", "from", "b", "to", "d/a", "overwrite", true),
+		call("remove", "path", "d/a"), call("remove", "path", "d", "recursive", true),
+	}
+	for name, tt := range map[string]struct {
+		earlier, same []tool.Call // messages
+		seen          bool
+	}{
+		"no read":             {},
+		"read":                {earlier: []tool.Call{read()}, seen: true},
+		"in the same message": {same: []tool.Call{read()}},
+		"in both messages":    {earlier: []tool.Call{read()}, same: []tool.Call{read()}, seen: true},
+		"one line":            {earlier: []tool.Call{read("limit", 1)}},
+		"all pages":           {earlier: []tool.Call{read("offset", 2), read("limit", 1)}, seen: true},
+		"only edited":         {earlier: []tool.Call{edit}},
+		"read and edited":     {earlier: []tool.Call{read(), edit}, seen: true},
+		"only moved":          {earlier: []tool.Call{away, back}},
+		"read and moved":      {earlier: []tool.Call{read(), away, back}, seen: true},
+		"written":             {same: []tool.Call{call("write", "path", "d/a", "content", text)}, seen: true},
+	} {
+		for _, change := range changes {
+			for _, resumes := range []bool{false, true} {
+				w := newWorld(t, "d/a = "+text, "b = x")
+				w.protect()
+				results := w.run(tt.earlier)
+				if resumes {
+					ws := w.protect()
+					for i, result := range results {
+						ws.Restore(tt.earlier[i], result)
+					}
+				}
+				result := w.run(append(tt.same, change))[len(tt.same)]
+				require.Equal(t, tt.seen, !result.IsError, "%s, resumes %t, %v: %s", name, resumes, change, result.Text())
+				if !tt.seen {
+					assert.Contains(t, result.Text(), "changed during this session")
+					assert.Contains(t, w.text("d/a"), "mine")
+				}
+			}
+		}
+	}
+}
+
+func TestFilesFromBeforeTheSessionNeedNoRead(t *testing.T) {
+	w := newWorld(t, "a = 1", "b = 1")
+	w.restart().ProtectUnseen(time.Now().Add(time.Hour))
+	ok[writeValue](w, "write", "path", "a", "content", "2")
+	ok[treeValue](w, "remove", "path", "b")
+}
+
+func TestNeitherAVersionNorAnOldTimeReplacesARead(t *testing.T) {
+	w := newWorld(t, "a = mine")
+	w.protect()
+	if runtime.GOOS != "windows" {
+		require.NoError(t, os.Chtimes(filepath.Join(w.dir, "a"), time.Time{}, time.Now().AddDate(-1, 0, 0)))
+	}
+	assert.Contains(t, w.fails("write", "path", "a", "content", "x", "version", versionOf([]byte("mine"))), "not seen")
+}
+
+func TestLinesThatABudgetHasCutAreNotSeen(t *testing.T) {
+	w := newWorld(t, "a = "+strings.Repeat("line\n", 500))
+	w.protect()
+	pipeline, read := tool.Pipeline{Budget: tool.Budget{Result: 1000}}, call("read", "path", "a")
+	results, err := pipeline.Run(t.Context(), w.tools, []tool.Call{read})
+	require.NoError(t, err)
+	assert.Contains(t, w.fails("remove", "path", "a"), "not seen")
+	w.protect().Restore(read, results[0])
+	assert.Contains(t, w.fails("remove", "path", "a"), "not seen")
+	w.do("read", "path", "a", "offset", 100)
+	ok[treeValue](w, "remove", "path", "a")
+}
+
+func TestRestoreNeedsNoValueOfARead(t *testing.T) {
+	w := newWorld(t, "a = 1")
+	result := w.do("read", "path", "a")
+	result.Value = nil // as in the log of a program that has read a large file
+	w.restart().Restore(tool.Call{Name: "read"}, result)
+	fill(t, w.dir, "a = mine")
+	assert.Contains(t, w.fails("write", "path", "a", "content", "2"), "has changed")
+}
+
+func TestPreviewHasTheErrorsOfAllTools(t *testing.T) {
+	w := newWorld(t, "a = 1", "d/b = 1")
+	ws := w.protect()
+	for _, c := range []tool.Call{
+		call("read", "path", "../x"), call("list", "path", ".."), call("glob", "pattern", "../*"),
+		call("grep", "pattern", "x", "path", "~"), call("make_directory", "path", ".git"),
+		call("move", "from", "missing", "to", "x"), call("move", "from", "a", "to", "d/b"),
+		call("move", "from", "a", "to", "../x"), call("move", "from", "a", "to", "d/b", "overwrite", true),
+		call("remove", "path", "d"), call("remove", "path", "."), call("write", "path", "a", "content", ""),
+	} {
+		_, err := ws.Preview(t.Context(), &tool.Invocation{Call: c, Arguments: json.RawMessage(c.Arguments)})
+		assert.EqualError(t, err, w.run([]tool.Call{c})[0].Text(), c)
+	}
+}
