@@ -1,6 +1,7 @@
 package harness_test
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -319,4 +320,16 @@ func TestDamageAfterAPauseClosesQuestions(t *testing.T) {
 	_, err = l.agent().Answer(t.Context(), id, yes)
 	assert.ErrorIs(t, err, tool.ErrNoQuestion)
 	assert.Equal(t, []string{"1.1.1 INTERRUPTED"}, codes(l.log))
+}
+
+// A question can be open while the service is upgraded.
+func TestStoredQuestionCanBeAnswered(t *testing.T) {
+	stored, err := os.ReadFile("session/testdata/v2-paused.jsonl")
+	require.NoError(t, err)
+	l := newLedger(t)
+	l.store.all = slices.Collect(bytes.Lines(stored))
+	agent := l.restart()
+	_, err = agent.Answer(t.Context(), l.questions()[0].ID, yes)
+	require.NoError(t, err)
+	assert.Equal(t, map[string][]string{"a": {"1.1", "1.3"}}, l.entries)
 }
