@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 
@@ -14,15 +15,32 @@ import (
 
 // Directory returns a [World] for tools that work on files: a directory with a copy of files. Its path is always the same,
 // because results can contain it. Its Words are the names of the files, and new.
+//
+// Its Spellings are the absolute paths that a relative one can mean. So a test fails if the tools
+// accept absolute paths, and resolve relative ones from another directory than their keys do.
 func Directory(files fs.FS) World[*keys.Root] {
 	dir := filepath.Join(os.TempDir(), "tooltest-"+rand.Text())
 	words := []string{"new"}
-	walked := fs.WalkDir(files, ".", func(name string, _ fs.DirEntry, err error) error {
-		words = append(words, name)
-		return err
+	var folders []string
+	walked := fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		words = append(words, name, path.Base(name)) // The tools may work in a subdirectory.
+		if entry.IsDir() {
+			folders = append(folders, name)
+		}
+		return nil
 	})
 	return World[*keys.Root]{
-		Words: words,
+		Words: distinct(words),
+		Spellings: func(name string) []string {
+			var paths []string
+			for _, meant := range meanings(files, folders, name) {
+				paths = append(paths, filepath.Join(dir, meant))
+			}
+			return paths
+		},
 		New: func() (*keys.Root, error) {
 			if walked != nil {
 				return nil, walked
@@ -42,6 +60,28 @@ func Directory(files fs.FS) World[*keys.Root] {
 		Digest: digest,
 		Close:  func(root *keys.Root) error { return errors.Join(root.Close(), os.RemoveAll(dir)) },
 	}
+}
+
+// meanings returns the files that a relative path names from any of the folders. If there are none,
+// it returns where the path would be created.
+func meanings(files fs.FS, folders []string, name string) []string {
+	if !filepath.IsLocal(name) {
+		return nil
+	}
+	var existing, missing []string
+	for _, folder := range folders {
+		meant := path.Join(folder, name)
+		if _, err := fs.Stat(files, meant); err == nil {
+			existing = append(existing, meant)
+		} else {
+			missing = append(missing, meant)
+		}
+	}
+	const limit = 8
+	if len(existing) > 0 {
+		return first(limit, existing)
+	}
+	return first(limit, missing)
 }
 
 // digest lists everything in a directory, with modes and contents.

@@ -26,6 +26,9 @@ type source struct {
 	// succeeded has calls of each tool that have succeeded. Most messages contain one of them, because calls that fail show
 	// little.
 	succeeded [][]message
+
+	// probed has the examples of each tool and their variations, whose arguments fit together.
+	probed map[string][]tool.Call
 }
 
 func (s *source) messages() *rapid.Generator[message] {
@@ -39,12 +42,17 @@ func (s *source) messages() *rapid.Generator[message] {
 		}
 		tools := rapid.SliceOfN(rapid.SampledFrom(s.tools), 1, 3).Draw(t, "tools")
 		spellings := 1 + 3*rapid.IntRange(0, 1).Draw(t, "spellings")
+		useProbed := len(s.probed) > 0 && rapid.Bool().Draw(t, "variations")
 		calls := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) tool.Call {
 			if len(known.calls) > 0 && rapid.IntRange(0, 2).Draw(t, "known") == 2 {
 				return known.calls[0]
 			}
+			called := rapid.SampledFrom(tools).Draw(t, "tool")
+			if probed := s.probed[called.Name]; len(probed) > 0 && useProbed {
+				return rapid.SampledFrom(probed).Draw(t, "variation")
+			}
 			g := &generator{T: t, words: rapid.Permutation(known.words).Draw(t, "words"), values: s.values, spellings: spellings}
-			return g.call(rapid.SampledFrom(tools).Draw(t, "tool"))
+			return g.call(called)
 		}), 2, 8).Draw(t, "calls")
 		return message{calls, known.words}
 	})
@@ -86,7 +94,7 @@ func (g *generator) value(s schema, depth int) any {
 		return rapid.SampledFrom(values).Draw(g.T, "value")
 	}
 	if name, ok := s["$ref"].(string); ok {
-		return g.value(g.lookup(name), depth+1)
+		return g.value(lookup(g.definitions, name), depth+1)
 	}
 	for _, key := range []string{"anyOf", "oneOf"} {
 		if choices, ok := s[key].([]any); ok && len(choices) > 0 {
@@ -132,7 +140,8 @@ func (g *generator) object(s schema, depth int) any {
 		if slices.Contains(required, any(name)) || depth < maxDepth && rapid.IntRange(0, 3).Draw(g.T, name) == 3 {
 			property, _ := properties[name].(schema)
 			if values := g.values[name]; len(values) > 0 {
-				property = schema{"enum": values}
+				object[name] = g.given(values, property)
+				continue
 			}
 			object[name] = g.value(property, depth+1)
 		}
@@ -145,6 +154,17 @@ func (g *generator) object(s schema, depth int) any {
 	return object
 }
 
+// given returns one of the user's Values, and in some messages another spelling of it.
+func (g *generator) given(values []any, s schema) any {
+	value := rapid.SampledFrom(values).Draw(g.T, "value")
+	text, isText := value.(string)
+	hasFixedForm := s["pattern"] != nil || s["enum"] != nil
+	if !isText || hasFixedForm || g.spellings == 1 {
+		return value
+	}
+	return rapid.SampledFrom(spellingsOf(text)).Draw(g.T, "spelling")
+}
+
 // text returns the next word, and in some messages another spelling of it. So a call moves nothing to its own place.
 func (g *generator) text() string {
 	word := g.words[g.used%len(g.words)]
@@ -153,8 +173,8 @@ func (g *generator) text() string {
 }
 
 // lookup returns what a reference such as #/$defs/name means.
-func (g *generator) lookup(reference string) schema {
-	found := g.definitions
+func lookup(definitions schema, reference string) schema {
+	found := definitions
 	for name := range strings.SplitSeq(strings.TrimPrefix(strings.TrimPrefix(reference, "#"), "/"), "/") {
 		if name != "" {
 			found, _ = found[name].(schema)

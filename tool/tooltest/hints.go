@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"testing"
 
 	"pgregory.net/rapid"
 
@@ -22,13 +21,10 @@ type dependence struct {
 func (c *checker[W]) dependence(t rapid.TB, calls []tool.Call) (dependence, bool) {
 	w := c.open(t)
 	defer w.close()
-	results := make([]tool.Result, len(calls))
-	before, _ := tool.Classify(w.tools, calls)
+	before := w.classify(calls...)
 	for i := range calls {
-		if err := overlap(w.tools, calls, []int{i}, results); err != nil {
-			t.Fatalf("run calls: %v", err)
-		}
-		after, _ := tool.Classify(w.tools, calls)
+		w.runAlone(calls[i])
+		after := w.classify(calls...)
 		for j := i + 1; j < len(calls) && !before[i].Exclusive(); j++ {
 			if !covers(before[j], after[j]) {
 				return dependence{i, j, before[j], after[j]}, true
@@ -47,24 +43,27 @@ func covers(held, needed plan.Call) bool {
 // These bound the time that overtake takes.
 const (
 	maxSuspects = 20
-	maxTries    = 3 // for each suspect
+	maxTries    = 5 // for each suspect
 )
 
 // overtake aims at classifications that depend on an earlier call. Such a mistake shows only with
 // three calls that fit each other, which few random messages have. So it takes two calls that
 // depend on each other, and adds one that conflicts only with the new claims.
-func (c *checker[W]) overtake(t testing.TB) {
+func (c *checker[W]) overtake(t rapid.TB) failure {
 	if len(c.suspects) == 0 {
-		return
+		return failure{}
 	}
+	// Calls that write come first, because they show most, and there are only a few tries.
 	var others []tool.Call
-	for _, m := range slices.Concat(c.source.succeeded...) {
-		if !slices.Contains(others, m.calls[0]) {
-			others = append(others, m.calls[0])
-		}
+	for _, p := range filter(c.probes, (*probe).writes) {
+		others = append(others, p.call)
 	}
+	for _, m := range interleave(c.source.succeeded) {
+		others = append(others, m.calls[0])
+	}
+	others = distinct(others)
 	w := c.open(t)
-	classes, _ := tool.Classify(w.tools, others)
+	classes := w.classify(others...)
 	w.close()
 	for _, calls := range c.suspects[:min(len(c.suspects), maxSuspects)] {
 		d, ok := c.dependence(t, calls)
@@ -73,30 +72,50 @@ func (c *checker[W]) overtake(t testing.TB) {
 				continue
 			}
 			tries++
-			if f := c.compare(t, []tool.Call{calls[d.earlier], calls[d.later], others[i]}); f.reason != "" {
-				t.Fatalf("%s", f.report)
+			f := c.compareAndShrink(t, []tool.Call{calls[d.earlier], calls[d.later], others[i]}, 1)
+			if f.found() {
+				return f
 			}
 		}
 	}
+	return failure{}
 }
 
-// hint names the remedy for calls that claim too little, if it knows one.
+// hint names the remedy for calls that claim too little.
 func (c *checker[W]) hint(t rapid.TB, calls []tool.Call, classes []plan.Call) string {
-	if d, ok := c.dependence(t, calls); ok {
+	if d, ok := c.dependence(t, calls); ok && !d.after.Exclusive() {
 		return fmt.Sprintf(dependenceHint, d.later+1, d.earlier+1, claims(d.before), claims(d.after),
 			calls[d.later].Name, calls[d.earlier].Name)
 	}
-	for i, a := range classes {
-		for j, b := range classes {
-			if i == j || plan.Conflict(a, b) {
-				continue
+	probes := c.probe(t, calls, nil)
+	var likely, others []pair
+	for i, a := range probes {
+		a.class = classes[i]
+		for j, b := range probes {
+			switch {
+			case i == j || plan.Conflict(classes[i], classes[j]):
+			case c.affects(t, a, b):
+				likely = append(likely, pair{a: a, b: b})
+			default:
+				others = append(others, pair{a: a, b: b})
 			}
-			if hint := treeHint(calls[i].Name, a, b); hint != "" {
+		}
+	}
+	for _, propose := range proposers {
+		for _, p := range slices.Concat(likely, others) {
+			if hint := propose(p.a, p.b); hint != "" {
 				return hint
 			}
 		}
 	}
-	return ""
+	return "\nProposal: give what these calls share a key, and let them claim it with plan.Writes."
+}
+
+// affects reports whether b returns or changes something else after a.
+func (c *checker[W]) affects(t rapid.TB, a, b *probe) bool {
+	both := c.run(t, []tool.Call{a.call, b.call}, oneByOne)
+	sameValue := func(x, y change) bool { return x.after == y.after }
+	return both.results[1] != b.result || !slices.EqualFunc(diff(a.state, both.world), b.changes, sameValue)
 }
 
 const dependenceHint = `

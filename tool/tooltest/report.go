@@ -12,7 +12,7 @@ import (
 func report(calls []tool.Call, want, got outcome) string {
 	var b strings.Builder
 	for i, c := range calls {
-		fmt.Fprintf(&b, "call %d: %s %s, which %s\n", i+1, c.Name, c.Arguments, claims(got.classes[i]))
+		fmt.Fprintf(&b, "call %d: %s\n", i+1, describe(c, got.classes[i]))
 	}
 	steps := make([]string, len(got.steps))
 	for i, step := range got.steps {
@@ -24,19 +24,24 @@ func report(calls []tool.Call, want, got outcome) string {
 	}
 	fmt.Fprintf(&b, "order: %s\n", strings.Join(steps, ", then "))
 	for i := range calls {
-		one, other := encode(want.results[i]), encode(got.results[i])
-		if one == other {
-			continue
+		what := fmt.Sprintf("result of call %d", i+1)
+		switch one, other := want.results[i], got.results[i]; {
+		case one.content != other.content:
+			difference(&b, what, one.content, other.content)
+		case one.value != other.value:
+			difference(&b, what, one.value, other.value)
+		case one.rest != other.rest:
+			difference(&b, what, one.rest, other.rest)
 		}
-		if a, b := want.results[i].Text(), got.results[i].Text(); a != b { // easier to read
-			one, other = a, b
-		}
-		difference(&b, fmt.Sprintf("result of call %d", i+1), one, other)
 	}
 	if want.world != got.world {
 		difference(&b, "world", want.world, got.world)
 	}
 	return strings.TrimSuffix(b.String(), "\n")
+}
+
+func describe(call tool.Call, class plan.Call) string {
+	return fmt.Sprintf("%s %s, which %s", call.Name, call.Arguments, claims(class))
 }
 
 // claims returns how a call may overlap others, in words.
@@ -54,20 +59,46 @@ func claims(c plan.Call) string {
 	return "claims: " + strings.Join(texts, ", ")
 }
 
-// difference shows the lines between the first and the last one that differ.
+// These bound what a report shows of a difference.
+const (
+	maxChanges = 10
+	maxLine    = 120 // characters
+)
+
+// difference shows the members or lines that differ.
 func difference(b *strings.Builder, what, want, got string) {
 	fmt.Fprintf(b, "%s (- one by one, + in this order):\n", what)
-	one, other := strings.Split(want, "\n"), strings.Split(got, "\n")
-	for len(one) > 0 && len(other) > 0 && one[0] == other[0] {
-		one, other = one[1:], other[1:]
+	changes := diff(want, got)
+	for _, c := range first(maxChanges, changes) {
+		label := ""
+		if c.path != "" {
+			label = c.path + ": "
+		}
+		before, after := []rune(c.before), []rune(c.after)
+		if max(len(before), len(after)) > maxLine {
+			before, after = trimCommon(before, after, maxLine/3)
+		}
+		if c.before != "" {
+			fmt.Fprintf(b, "\t- %s%s\n", label, excerpt(c.before, before))
+		}
+		if c.after != "" {
+			fmt.Fprintf(b, "\t+ %s%s\n", label, excerpt(c.after, after))
+		}
 	}
-	for len(one) > 0 && len(other) > 0 && one[len(one)-1] == other[len(other)-1] {
-		one, other = one[:len(one)-1], other[:len(other)-1]
+	if len(changes) > maxChanges {
+		fmt.Fprintf(b, "\tand %d more\n", len(changes)-maxChanges)
 	}
-	for _, line := range one {
-		fmt.Fprintf(b, "\t- %s\n", line)
+}
+
+// excerpt returns at most a line of a part of a text, and marks where something is left out.
+func excerpt(whole string, part []rune) string {
+	shown := string(first(maxLine, part))
+	marked := shown
+	if !strings.HasPrefix(whole, shown) {
+		marked = "…" + marked
 	}
-	for _, line := range other {
-		fmt.Fprintf(b, "\t+ %s\n", line)
+	if !strings.HasSuffix(whole, shown) {
+		marked += "…"
 	}
+	return marked
 }

@@ -1,10 +1,7 @@
 package tooltest
 
 import (
-	"context"
-	"encoding/json"
 	"slices"
-	"sync"
 
 	"pgregory.net/rapid"
 
@@ -23,55 +20,17 @@ const (
 
 // An outcome has what all runs of the same calls must have in common, and how the calls ran.
 type outcome struct {
-	results []tool.Result
+	results []result
 	world   string
 
 	classes []plan.Call // with which the calls have started
 	steps   [][]int     // the calls of a step have overlapped
+
+	unclaimed []string // the errors of exec.CheckClaims
 }
 
 func (o outcome) equal(other outcome) bool {
-	return o.world == other.world && slices.EqualFunc(o.results, other.results, func(a, b tool.Result) bool { return encode(a) == encode(b) })
-}
-
-func encode(r tool.Result) string {
-	text, err := json.Marshal(r)
-	if err != nil {
-		return err.Error()
-	}
-	return string(text)
-}
-
-// An opened world has its own tools, because tools can remember something.
-type opened[W any] struct {
-	world W
-	tools *tool.Set
-	close func()
-}
-
-func (c *checker[W]) open(t rapid.TB) opened[W] {
-	t.Helper()
-	w, err := c.world.New()
-	if err != nil {
-		t.Fatalf("make a world: %v", err)
-	}
-	o := opened[W]{world: w, close: func() {
-		if c.world.Close == nil {
-			return
-		}
-		if err := c.world.Close(w); err != nil {
-			t.Errorf("close a world: %v", err)
-		}
-	}}
-	tools, err := c.tools(w)
-	if err == nil {
-		o.tools, err = tool.NewSet(tools...)
-	}
-	if err != nil {
-		o.close()
-		t.Fatalf("make the tools: %v", err)
-	}
-	return o
+	return o.world == other.world && slices.Equal(o.results, other.results)
 }
 
 // run runs calls on a fresh world. Like a lane, it classifies each call when the message comes, when its classification
@@ -80,8 +39,8 @@ func (c *checker[W]) run(t rapid.TB, calls []tool.Call, o order) outcome {
 	t.Helper()
 	w := c.open(t)
 	defer w.close()
-	out := outcome{results: make([]tool.Result, len(calls))}
-	out.classes, _ = tool.Classify(w.tools, calls)
+	out := outcome{results: make([]result, len(calls))}
+	out.classes = w.classify(calls...)
 	a := plan.NewKeyed() // the one that allows most
 	if o == oneByOne {
 		a = plan.NewSerial()
@@ -93,7 +52,7 @@ func (c *checker[W]) run(t rapid.TB, calls []tool.Call, o order) outcome {
 	outgrown := false
 	for committed := 0; committed < len(calls); {
 		start := func(i int) {
-			now, _ := tool.Classify(w.tools, calls[i:i+1])
+			now := w.classify(calls[i])
 			outgrown = outgrown || !covers(out.classes[i], now[0])
 			out.classes[i] = now[0]
 			if a.Start(i, now[0]) {
@@ -115,9 +74,7 @@ func (c *checker[W]) run(t rapid.TB, calls []tool.Call, o order) outcome {
 		}
 		started = started[:len(started)-len(step)]
 		out.steps = append(out.steps, step)
-		if err := overlap(w.tools, calls, step, out.results); err != nil {
-			t.Fatalf("run calls: %v", err)
-		}
+		w.runStep(calls, step, out.results)
 		for _, i := range step {
 			settled[i] = true
 			a.Settle(i)
@@ -129,10 +86,8 @@ func (c *checker[W]) run(t rapid.TB, calls []tool.Call, o order) outcome {
 	if outgrown && o == oneByOne {
 		c.suspects = append(c.suspects, calls)
 	}
-	var err error
-	if out.world, err = c.world.Digest(w.world); err != nil {
-		t.Fatalf("digest a world: %v", err)
-	}
+	c.noteUnclaimed(w, calls)
+	out.world, out.unclaimed = w.state(), w.missingClaims()
 	return out
 }
 
@@ -157,36 +112,4 @@ func isStale(classes []plan.Call, step []int, settled []bool) bool {
 		}
 		return written
 	})
-}
-
-// overlap runs some calls, each in a message of its own. Their bodies wait for each other before they start.
-func overlap(tools tool.Tools, calls []tool.Call, step []int, results []tool.Result) error {
-	var ready, done sync.WaitGroup
-	ready.Add(len(step))
-	errs := make([]error, len(calls))
-	for _, i := range step {
-		done.Go(func() {
-			arrive := sync.OnceFunc(ready.Done)
-			defer arrive() // a call that is refused has no body
-			p := tool.Pipeline{Middleware: []tool.Middleware{func(next tool.Handler) tool.Handler {
-				return func(ctx context.Context, c *tool.Invocation) (tool.Result, error) {
-					arrive()
-					ready.Wait()
-					return next(ctx, c)
-				}
-			}}}
-			var r []tool.Result
-			if r, errs[i] = p.Run(context.Background(), tools, calls[i:i+1]); errs[i] == nil {
-				results[i] = r[0]
-				results[i].Meta = nil // for hosts: it can contain times
-			}
-		})
-	}
-	done.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -1,49 +1,9 @@
-// Package tooltest tests whether tools classify their calls correctly.
-//
-// A call that claims too little can overlap a call that it should wait for. That damages data without an error, and only
-// sometimes. [Check] finds it in a test:
-//
-//	func TestNotes(t *testing.T) {
-//		tooltest.Check(t, tooltest.World[*notes]{
-//			New:    newNotes,        // func() (*notes, error)
-//			Digest: (*notes).dump,   // func(*notes) (string, error)
-//			Words:  []string{"a", "b", "new"},
-//		}, notesTools)               // func(*notes) ([]*tool.Tool, error)
-//	}
-//
-// Check makes up messages of a few calls that use the same few words, so that they often mean the same thing. It runs each
-// message three times, each time on a fresh world: one call after another, then in the opposite order as far as the claims
-// allow it, and then with all calls at the same time that may overlap. The results and the worlds must be equal. If not, the
-// test fails with the smallest message that shows it:
-//
-//	call 1: move {"from":"b","to":"a"}, which claims: write b
-//	call 2: read {"name":"a"}, which claims: read a
-//	order: call 2, then call 1
-//	result of call 2 (- one by one, + in this order):
-//		- two
-//		+ one
-//
-// Here move has to claim both names. For two mistakes the report names the remedy:
-//
-//   - A key such as "tickets" is meant to include "tickets/1". That takes plan.ReadsTree or
-//     plan.WritesTree.
-//   - A classification looks at something that an earlier, safe call changes, such as an alias or
-//     a link. It must claim what it has looked at, and all that the call could use after the
-//     change. Or the call that makes the change must be exclusive. See package exec.
-//
-// # What it does not find
-//
-// Most wrong claims show as soon as calls change their order, which needs no luck. Some show only if two bodies overlap at the
-// wrong instant, for example if both add to a number that no result contains. Run the test with -race too: the race
-// detector reports such calls if the number is in memory. If a lock guards it, let your fake store sleep for 10 µs between a
-// read and a write.
-//
-// A tool that claims too much passes. It costs time, never data.
 package tooltest
 
 import (
+	"cmp"
+	"context"
 	"fmt"
-	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -51,31 +11,138 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
-// A World is what tools work on, such as a directory or a database. [Directory] returns one for tools that work on files.
+// A World is what tools work on, such as a directory or a database, with the settings for testing
+// them. Only New and Digest are required. [Directory] returns a World for tools that work on files.
 type World[W any] struct {
-	// New returns a fresh world. All worlds are alike.
+	// New returns a fresh world. All worlds must start with the same state. A test makes some
+	// thousands of them, but only one at a time, so New can also reset a shared server.
 	New func() (W, error)
 
-	// Digest returns everything that calls can change, as text. It leaves out what differs each time, such as times.
+	// Digest returns everything that calls can change, as text in a fixed order. JSON, or one line
+	// for each record, gives the best reports.
 	Digest func(w W) (string, error)
 
 	// Close releases a world. It can be nil.
 	Close func(w W) error
 
-	// Words are the texts in the arguments of calls: names of things that exist in a fresh world, of some that do not, and what
-	// else the tools need. The default is a, b and c. Calls also spell them in other ways, such as ./a or A.
+	// Words are the texts for made-up arguments: names of things that exist in a fresh world, and
+	// of some that do not. The default is a, b and c.
 	Words []string
 
 	// Values are the values of arguments with these names, where Words do not fit, such as dates.
 	Values map[string][]any
+
+	// Examples are calls that succeed in a fresh world, or after the examples before them. One for
+	// each tool is usually enough. Write them in the test, or take them from recorded responses
+	// with [tool.ParseCalls]. The first 20 different examples of each tool are used.
+	Examples []tool.Call
+
+	// Spellings returns other ways to write a text that mean the same to the tools, such as the
+	// email address for a user's id. It can be nil. Other letter case, ./a, a/, a trailing space
+	// and a leading zero are always tried.
+	Spellings func(text string) []string
+
+	// Normalize removes what differs between two equal runs, such as new ids and times. Each text
+	// and each JSON value of a result, and the digest, pass through it before they are compared.
+	Normalize func(text string) string
+
+	// Context adds what the tools expect in their context, such as a tenant or a directory. The
+	// result is the context of all look-ups and bodies in that world. It can be nil.
+	Context func(ctx context.Context, w W) context.Context
+
+	// Pairs is how many pairs of calls are run in both orders and concurrently, which takes three
+	// worlds for each. Up to 20 times as many pairs get a cheaper test, in which many calls that
+	// change nothing share a world. The default is 40 for each tool. A negative number means none.
+	Pairs int
+
+	// HintWideClaims logs the tools that seem to claim more than they use. That never fails the
+	// test, so run it with -v to see the hints.
+	HintWideClaims bool
 }
 
-// Check tests the tools that the function tools returns for a fresh world. It fails if calls can overlap that should not, and
-// if a tool never succeeds, because then nothing is known about it.
+// Check tests the tools that the function tools returns for a fresh world. It stops at the first
+// message in which calls can overlap that should not, or in which exec.CheckClaims finds a missing
+// claim, even if the tool ignores that error. It also fails for each tool that never succeeds,
+// because nothing is known about such a tool.
 //
-// The flags of package rapid apply: -rapid.checks sets the number of messages. The default of 100 is enough for a few tools;
-// for ten, take 300. Rapid keeps the messages that have failed in testdata/rapid.
+// The flags of package rapid apply: -rapid.checks sets the number of random messages, 100 by
+// default. Rapid keeps those that have failed in testdata/rapid.
 func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, error)) {
+	t.Helper()
+	c := newChecker(t, world, tools)
+	defer func() { // These come last, so that they stand after the output of rapid.
+		t.Helper()
+		c.reportUntested(t)
+		if c.failed.found() {
+			t.Errorf("%s", c.failed.report)
+		}
+	}()
+	steps := []func(rapid.TB) failure{
+		c.tryUnclaimed, c.overtake, c.screenPairs, c.tryPairs, c.trySequences, c.tryCrowds,
+	}
+	for _, step := range steps {
+		c.failed = step(t)
+		if c.failed.found() {
+			t.FailNow()
+		}
+	}
+	if world.HintWideClaims {
+		c.hintWideClaims(t)
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		f := c.tryRandomMessage(t)
+		if f.found() {
+			t.Fatalf("%s, see below", f.reason)
+		}
+	})
+}
+
+// Property returns the test of one random message that [Check] makes, for go test -fuzz:
+//
+//	func FuzzNotes(f *testing.F) {
+//		f.Add(bytes.Repeat([]byte("seed input."), 200)) // rapid skips inputs that are too short
+//		f.Fuzz(rapid.MakeFuzz(tooltest.Property(world, notesTools)))
+//	}
+//
+// Keep a test with Check too: only that tries pairs, and reports tools that never succeed. The
+// fuzzer starts several processes, whose worlds must not share state. The first call in each runs
+// the examples and their variations. The function is not safe for concurrent use.
+func Property[W any](world World[W], tools func(w W) ([]*tool.Tool, error)) func(*rapid.T) {
+	var c *checker[W]
+	return func(t *rapid.T) {
+		if c == nil {
+			c = newChecker(t, world, tools)
+		}
+		f := c.tryRandomMessage(t)
+		if f.found() {
+			t.Fatalf("%s", f.report)
+		}
+	}
+}
+
+// A checker has what a test has learned about the tools.
+type checker[W any] struct {
+	world  World[W]
+	tools  func(W) ([]*tool.Tool, error)
+	source source
+
+	freshState string
+	probes     []*probe             // of the examples and their variations
+	succeeded  map[string][]message // by tool
+	firstError map[string]string    // by tool
+
+	sequences [][]tool.Call // examples of which the last one succeeds only after the others
+	suspects  [][]tool.Call // messages in which a call has outgrown its first classification
+	unclaimed []tool.Call   // the first message in which exec.CheckClaims has failed
+
+	failed failure            // the last one
+	seen   map[string]failure // by message, so that rapid can reproduce a failure that needs luck
+}
+
+const defaultPairsPerTool = 40
+
+// newChecker finds the calls from which a test makes its messages.
+func newChecker[W any](t rapid.TB, world World[W], tools func(W) ([]*tool.Tool, error)) *checker[W] {
 	t.Helper()
 	if world.New == nil || world.Digest == nil {
 		t.Fatal("the World needs the functions New and Digest")
@@ -83,103 +150,55 @@ func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, e
 	if len(world.Words) == 0 {
 		world.Words = []string{"a", "b", "c"}
 	}
-	c := &checker[W]{world: world, tools: tools, seen: map[string]failure{}}
-	w := c.open(t)
-	c.source = source{tools: w.tools.List(), words: world.Words, values: world.Values}
-	w.close()
+	c := &checker[W]{
+		world:      world,
+		tools:      tools,
+		source:     source{words: world.Words, values: world.Values},
+		succeeded:  map[string][]message{},
+		firstError: map[string]string{},
+		seen:       map[string]failure{},
+	}
+	c.inspect(t)
 	if len(c.source.tools) == 0 {
 		t.Fatalf("there are no tools to test")
 	}
-	c.mustSucceed(t)
-	c.overtake(t)
-	defer func() {
-		if c.failed.report != "" {
-			t.Errorf("%s", c.failed.report) // after the output of rapid
-		}
-	}()
-	rapid.Check(t, c.property)
+	c.world.Pairs = max(0, cmp.Or(world.Pairs, defaultPairsPerTool*len(c.source.tools)))
+	c.explore(t)
+	return c
 }
 
-type checker[W any] struct {
-	world  World[W]
-	tools  func(W) ([]*tool.Tool, error)
-	source source
-	seen   map[string]failure // by message, so that a failure that needs luck can be reproduced; empty: the message has passed
-	failed failure            // the last one
-
-	suspects [][]tool.Call // messages in which a call has outgrown its first classification
+// inspect notes the tools and the state of a fresh world.
+func (c *checker[W]) inspect(t rapid.TB) {
+	w := c.open(t)
+	defer w.close()
+	c.source.tools = w.tools.List()
+	c.freshState = w.state()
 }
 
-// A failure says how the runs of a message differ.
-type failure struct {
-	order  order
-	reason string
-	report string
-}
-
-// property looks for a failure. When there is one, rapid calls it with smaller and smaller messages.
-func (c *checker[W]) property(t *rapid.T) {
+// tryRandomMessage looks for a failure. Once there is one, rapid draws ever smaller messages.
+func (c *checker[W]) tryRandomMessage(t *rapid.T) failure {
 	calls := c.source.messages().Draw(t, "message").calls
 	key := fmt.Sprint(calls)
 	f, ok := c.seen[key]
 	if !ok {
-		f = c.compare(t, calls)
+		f = c.compare(t, calls, c.failed.roundsToRepeat())
+	}
+	if f.found() {
+		c.failed = f
+	}
+	if c.failed.found() { // Before that, a long run of the fuzzer would only fill the memory.
 		c.seen[key] = f
 	}
-	if f.reason != "" {
-		c.failed = f
-		t.Fatalf("%s, see below", f.reason)
-	}
+	return f
 }
 
-// compare runs a message in all orders.
-func (c *checker[W]) compare(t rapid.TB, calls []tool.Call) (f failure) {
-	orders := []order{lastFirst, together}
-	switch c.failed.order {
-	case lastFirst: // that needs no luck
-		orders = orders[:1]
-	case together:
-		orders = append(orders, slices.Repeat(orders[1:], 20)...)
-	}
-	want := c.run(t, calls, oneByOne)
-	for _, o := range orders {
-		got := c.run(t, calls, o)
-		if got.equal(want) {
-			if slices.IsSortedFunc(got.steps, slices.Compare) { // no call may overlap another
-				break
-			}
-			continue
-		}
-		if again := c.run(t, calls, oneByOne); !again.equal(want) {
-			return failure{o, "calls cannot be repeated", "These calls give other results each time, also one by one. Results and digests must not " +
-				"contain times or random values, and nothing may outlive its world.\n" + report(calls, want, again)}
-		}
-		return failure{o, "calls claim too little", "These calls may run in this order, but then they give other results than one by one. One of " +
-			"them claims too little.\n" + report(calls, want, got) + c.hint(t, calls, got.classes)}
-	}
-	return failure{}
-}
-
-// mustSucceed finds calls that succeed, and fails if a tool has none.
-func (c *checker[W]) mustSucceed(t testing.TB) {
+func (c *checker[W]) reportUntested(t testing.TB) {
 	t.Helper()
-	succeeded, failed := map[string][]message{}, map[string]string{}
-	for seed := 0; seed < 100 || seed < 500 && len(succeeded) < len(c.source.tools); seed++ {
-		m := c.source.messages().Example(seed)
-		for i, r := range c.run(t, m.calls, oneByOne).results {
-			name := m.calls[i].Name
-			if r.IsError {
-				failed[name] = r.Text()
-			} else {
-				succeeded[name] = append(succeeded[name], message{m.calls[i : i+1], m.words})
-			}
-		}
-	}
 	for _, tested := range c.source.tools {
-		calls := succeeded[tested.Name]
-		if len(calls) == 0 {
-			t.Fatalf("No call of %s succeeds, so that nothing is known about it. Add to Words or Values what it needs. Its last failure:\n%s", tested.Name, failed[tested.Name])
+		if len(c.succeeded[tested.Name]) == 0 {
+			t.Errorf("No call of %s succeeds, so nothing is known about it. "+
+				"Add a call that does to World.Examples. It failed with:\n%s",
+				tested.Name, c.firstError[tested.Name])
 		}
-		c.source.succeeded = append(c.source.succeeded, calls)
 	}
 }

@@ -1,0 +1,110 @@
+package tooltest
+
+import (
+	"slices"
+
+	"pgregory.net/rapid"
+
+	"github.com/keywave-go/keywave/tool"
+)
+
+// A failure says what is wrong with a message. The zero failure means that it has passed.
+type failure struct {
+	order  order
+	reason string
+	report string
+}
+
+func (f failure) found() bool { return f.reason != "" }
+
+// luckyRounds is how often calls run concurrently to show a failure that needs luck.
+const luckyRounds = 20
+
+// roundsToRepeat returns how many concurrent runs a message needs to show the same kind of failure.
+func (f failure) roundsToRepeat() int {
+	switch {
+	case !f.found():
+		return 1
+	case f.order == together:
+		return luckyRounds
+	}
+	return 0
+}
+
+const (
+	notRepeatable = "These calls give other results each time, also one by one. Remove times and " +
+		"random values with World.Normalize, and let no state outlive its world.\n"
+	claimsTooLittle = "These calls may run in this order, but then they give other results than " +
+		"one by one. One of them claims too little.\n"
+)
+
+// compare runs a message one by one, in the opposite order, and concurrently for some rounds.
+func (c *checker[W]) compare(t rapid.TB, calls []tool.Call, rounds int) failure {
+	want := c.run(t, calls, oneByOne)
+	if len(want.unclaimed) > 0 {
+		return unclaimedFailure(calls, oneByOne, want)
+	}
+	orders := append([]order{lastFirst}, slices.Repeat([]order{together}, rounds)...)
+	for _, o := range orders {
+		got := c.run(t, calls, o)
+		if len(got.unclaimed) > 0 {
+			return unclaimedFailure(calls, o, got)
+		}
+		if !got.equal(want) {
+			return c.explain(t, calls, o, want, got)
+		}
+		nothingOverlaps := o == lastFirst && slices.IsSortedFunc(got.steps, slices.Compare)
+		if nothingOverlaps {
+			break
+		}
+	}
+	return failure{}
+}
+
+// explain returns the failure for two outcomes that differ.
+func (c *checker[W]) explain(t rapid.TB, calls []tool.Call, o order, want, got outcome) failure {
+	// One more run would often agree by chance, as with a list in the order of a small map.
+	for range 10 {
+		again := c.run(t, calls, oneByOne)
+		if !again.equal(want) {
+			return failure{o, "calls cannot be repeated", notRepeatable + report(calls, want, again)}
+		}
+	}
+	advice := overlapHint
+	if o != together {
+		advice = c.hint(t, calls, got.classes)
+	}
+	return failure{o, "calls claim too little", claimsTooLittle + report(calls, want, got) + advice}
+}
+
+func unclaimedFailure(calls []tool.Call, o order, got outcome) failure {
+	text := "A call uses something that it has not claimed.\n" + report(calls, got, got)
+	for _, problem := range got.unclaimed {
+		text += "\n" + problem
+	}
+	return failure{o, "a claim is missing", text}
+}
+
+// compareAndShrink is compare, but leaves the calls that a failure does not need out of its report.
+func (c *checker[W]) compareAndShrink(t rapid.TB, calls []tool.Call, rounds int) failure {
+	f := c.compare(t, calls, rounds)
+	if !f.found() {
+		return f
+	}
+	for i := len(calls) - 1; i >= 0 && len(calls) > 1; i-- {
+		fewer := slices.Concat(calls[:i], calls[i+1:])
+		smaller := c.compare(t, fewer, f.roundsToRepeat())
+		if smaller.found() {
+			calls, f = fewer, smaller
+		}
+	}
+	return f
+}
+
+// tryUnclaimed reports a missing claim that exec.CheckClaims has found during the exploration.
+func (c *checker[W]) tryUnclaimed(t rapid.TB) failure {
+	if c.unclaimed == nil {
+		return failure{}
+	}
+	return c.compareAndShrink(t, c.unclaimed, 0)
+}

@@ -1,0 +1,56 @@
+// Package tooltest tests whether tools declare everything that their calls use.
+//
+// A call that claims too little can overlap a call that it should wait for. That damages data
+// without an error, and only sometimes. [Check] finds such a mistake in a test:
+//
+//	func TestNotes(t *testing.T) {
+//		tooltest.Check(t, tooltest.World[*notes]{
+//			New:    newNotes,      // func() (*notes, error)
+//			Digest: (*notes).dump, // func(*notes) (string, error)
+//			Examples: []tool.Call{
+//				{Name: "read", Arguments: `{"name":"a"}`},
+//				{Name: "move", Arguments: `{"from":"b","to":"c"}`},
+//			},
+//		}, notesTools) // func(*notes) ([]*tool.Tool, error)
+//	}
+//
+// Check runs a message three times, each time on a fresh world: one call after another, in the
+// opposite order as far as the claims allow it, and concurrently as far as they allow it. The
+// results and the final states must be equal. If they are not, the test fails with a short message
+// that shows the difference, and proposes a claim:
+//
+//	call 1: move {"from":"b","to":"a"}, which claims: write b
+//	call 2: read {"name":"a"}, which claims: read a
+//	order: call 2, then call 1
+//	result of call 2 (- one by one, + in this order):
+//		- two
+//		+ one
+//	Proposal: let move also claim plan.Writes("a").
+//
+// The tools really run, with arguments that you have not written. Give them disposable state only.
+// The page tool/DECLARING.md has a tutorial.
+//
+// # What it tries
+//
+//  1. It runs the examples. For a tool without one, it makes up arguments from the tool's schema.
+//  2. It runs up to 100 variations for each tool. They add or omit optional arguments, spell a
+//     value differently, or replace it with a similar one from the other examples, from their
+//     results or from the state.
+//  3. It tries pairs of these calls that may overlap, within the budget of [World.Pairs].
+//  4. For each tool that changes the state, it runs up to 8 calls concurrently, 20 times. The
+//     bodies start at the same instant, and yield the processor whenever they use their context.
+//     That finds stores that do not survive concurrent use, such as one file for all records.
+//  5. It tries random messages of 2 to 8 calls. Only this step depends on rapid's seed.
+//
+// # What it can miss
+//
+// A mistake stays hidden if no call reaches it. If cancelling an order refunds a gift card, the
+// fresh world needs an order that was paid with one. Effects that are neither in a result nor in
+// the digest, such as a sent mail, are not compared.
+//
+// Some calls give the same results in either order, and go wrong only if they overlap at the wrong
+// instant. If that instant is a few instructions long, finding it takes luck. Run the test with
+// -race too, and call exec.CheckClaims in your storage layer, which needs no luck.
+//
+// A tool that claims too much passes, because it costs only time. See [World.HintWideClaims].
+package tooltest

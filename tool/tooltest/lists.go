@@ -1,0 +1,44 @@
+package tooltest
+
+import "slices"
+
+// first returns at most n elements.
+func first[E any](n int, list []E) []E { return slices.Clip(list[:min(n, len(list))]) }
+
+func filter[E any](list []E, keep func(E) bool) []E {
+	return slices.DeleteFunc(slices.Clone(list), func(e E) bool { return !keep(e) })
+}
+
+func setOf[E comparable](list []E) map[E]bool {
+	set := map[E]bool{}
+	for _, e := range list {
+		set[e] = true
+	}
+	return set
+}
+
+// distinct returns the first occurrence of each element.
+func distinct[E comparable](list []E) []E {
+	var kept []E
+	seen := map[E]bool{}
+	for _, e := range list {
+		if !seen[e] {
+			seen[e] = true
+			kept = append(kept, e)
+		}
+	}
+	return kept
+}
+
+// interleave returns the first element of each list, then the second of each, and so on. A budget
+// that cuts the result short is then shared by all lists.
+func interleave[E any](lists [][]E) []E {
+	var all []E
+	for i := 0; len(lists) > 0; i++ {
+		lists = filter(lists, func(list []E) bool { return i < len(list) })
+		for _, list := range lists {
+			all = append(all, list[i])
+		}
+	}
+	return all
+}

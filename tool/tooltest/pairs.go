@@ -1,0 +1,199 @@
+package tooltest
+
+import (
+	"cmp"
+	"slices"
+
+	"pgregory.net/rapid"
+
+	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool"
+)
+
+// screenedPerPair is how many calls screenPairs may make for each pair of the budget.
+const screenedPerPair = 20
+
+// screenPairs tests the pairs of a call that changes the state and one that does not. The probe of
+// the latter shows what it returns if it runs first. For the other order, all of them can share
+// the world in which the change was made.
+func (c *checker[W]) screenPairs(t rapid.TB) failure {
+	budget := screenedPerPair * c.world.Pairs
+	var search func(writer *probe, readers []*probe) failure
+	search = func(writer *probe, readers []*probe) failure {
+		if len(readers) == 0 || budget <= 0 {
+			return failure{}
+		}
+		readers = first(budget, readers)
+		budget -= max(len(readers), screenedPerPair) // The world has a cost too.
+		if !c.disturbs(t, writer, readers) {
+			return failure{}
+		}
+		if len(readers) == 1 {
+			return c.compareAndShrink(t, []tool.Call{writer.call, readers[0].call}, 0)
+		}
+		half := len(readers) / 2
+		f := search(writer, readers[:half])
+		if f.found() {
+			return f
+		}
+		return search(writer, readers[half:])
+	}
+	for _, writer := range filter(c.probes, (*probe).writes) {
+		isReader := func(p *probe) bool { return !p.writes() && !plan.Conflict(writer.class, p.class) }
+		f := search(writer, filter(c.probes, isReader))
+		if f.found() {
+			return f
+		}
+	}
+	return failure{}
+}
+
+// disturbs reports whether any of the readers behaves differently after the writer.
+func (c *checker[W]) disturbs(t rapid.TB, writer *probe, readers []*probe) bool {
+	w := c.open(t)
+	defer w.close()
+	w.runAlone(writer.call)
+	for _, reader := range readers {
+		got := w.runAlone(reader.call)
+		if got != reader.result {
+			return true
+		}
+	}
+	return w.state() != writer.state || len(w.missingClaims()) > 0
+}
+
+// A pair is two calls that may overlap.
+type pair struct {
+	a, b      *probe
+	suspicion float64
+}
+
+// tryPairs runs the most suspicious pairs of calls, taking the pairs of tools in turn.
+func (c *checker[W]) tryPairs(t rapid.TB) failure {
+	working := filter(c.probes, (*probe).works)
+	frequency := map[string]int{}
+	byTool := map[string][]*probe{}
+	for _, p := range working {
+		byTool[p.call.Name] = append(byTool[p.call.Name], p)
+		for _, word := range p.words {
+			frequency[word]++
+		}
+	}
+	var lists [][]pair
+	for i, a := range c.source.tools {
+		for _, b := range c.source.tools[i:] {
+			list := rankPairs(byTool[a.Name], byTool[b.Name], frequency)
+			if len(list) > 0 {
+				lists = append(lists, list)
+			}
+		}
+	}
+	slices.SortStableFunc(lists, func(a, b []pair) int { return bySuspicion(a[0], b[0]) })
+	all := interleave(lists)
+	tried := first(c.world.Pairs, all)
+	for _, p := range tried {
+		f := c.compareAndShrink(t, []tool.Call{p.a.call, p.b.call}, 1)
+		if f.found() {
+			return f
+		}
+	}
+	t.Logf("tooltest: %d of %d examples and variations work; tried %d of %d pairs (World.Pairs)",
+		len(working), len(c.probes), len(tried), len(all))
+	return failure{}
+}
+
+// rankPairs returns the pairs of two tools' calls that may overlap, the most suspicious first.
+func rankPairs(ofA, ofB []*probe, frequency map[string]int) []pair {
+	var ofWriters, others []pair
+	for i, a := range ofA {
+		for j, b := range ofB {
+			mirrored := a.call.Name == b.call.Name && j < i
+			if mirrored || plan.Conflict(a.class, b.class) {
+				continue
+			}
+			p := pair{a, b, suspicion(a, b, frequency)}
+			if a.writes() && b.writes() {
+				ofWriters = append(ofWriters, p)
+			} else {
+				others = append(others, p)
+			}
+		}
+	}
+	slices.SortStableFunc(ofWriters, bySuspicion)
+	slices.SortStableFunc(others, bySuspicion)
+	// The others have been screened. One of them is for state that the digest does not show.
+	return interleave([][]pair{ofWriters, first(1, others)})
+}
+
+func bySuspicion(a, b pair) int { return cmp.Compare(b.suspicion, a.suspicion) }
+
+// suspicion is highest for calls that change the same place, and then for calls that share rare
+// words, such as an id. It is lower for calls that repeat others.
+func suspicion(a, b *probe, frequency map[string]int) float64 {
+	score := 0.01
+	for _, word := range a.words {
+		if _, shared := slices.BinarySearch(b.words, word); shared {
+			score += 1 / float64(frequency[word])
+		}
+	}
+	if _, collide := a.commonChange(b); collide {
+		score += 100
+	}
+	return score / float64((1+a.repeats)*(1+b.repeats))
+}
+
+// trySequences pairs the examples that need earlier ones with other calls.
+func (c *checker[W]) trySequences(t rapid.TB) failure {
+	var messages [][]tool.Call
+	for _, other := range filter(c.probes, (*probe).works) {
+		for _, sequence := range c.sequences {
+			messages = append(messages, append(slices.Clone(sequence), other.call))
+		}
+	}
+	for _, calls := range first(c.world.Pairs/4, messages) { // They take longer than pairs.
+		f := c.compareAndShrink(t, calls, 1)
+		if f.found() {
+			return f
+		}
+	}
+	return failure{}
+}
+
+// maxCrowd is how many calls tryCrowds runs at once.
+const maxCrowd = 8
+
+// tryCrowds looks for a store that loses updates of different records. Such calls give the same
+// results in any order, so only concurrent runs show it.
+func (c *checker[W]) tryCrowds(t rapid.TB) failure {
+	working := filter(c.probes, (*probe).works)
+	for _, tested := range c.source.tools {
+		own := filter(working, func(p *probe) bool {
+			return p.call.Name == tested.Name && p.writes() && !p.class.Exclusive()
+		})
+		if len(own) == 0 {
+			continue
+		}
+		crowd := addCompatible(nil, slices.Repeat(own, 2), maxCrowd/2)
+		crowd = addCompatible(crowd, working, maxCrowd)
+		var calls []tool.Call
+		for _, p := range crowd {
+			calls = append(calls, p.call)
+		}
+		f := c.compareAndShrink(t, calls, luckyRounds)
+		if f.found() {
+			return f
+		}
+	}
+	return failure{}
+}
+
+// addCompatible adds candidates that conflict with none in the crowd, until it has a size.
+func addCompatible(crowd, candidates []*probe, size int) []*probe {
+	for _, candidate := range candidates {
+		conflicts := func(p *probe) bool { return plan.Conflict(p.class, candidate.class) }
+		if len(crowd) < size && !slices.ContainsFunc(crowd, conflicts) {
+			crowd = append(crowd, candidate)
+		}
+	}
+	return crowd
+}

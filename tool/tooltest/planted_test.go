@@ -1,0 +1,231 @@
+package tooltest_test
+
+import (
+	"context"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool"
+)
+
+var seeds = flag.Int("planted.seeds", 0, "try all planted mistakes with this many seeds")
+
+// A mistake replaces the classification of one tool.
+type mistake struct {
+	name, tool string
+	classify   func(in arguments) plan.Call
+	advice     string // a regular expression for the report
+}
+
+// A fixture checks its tools with default settings and one random example for each.
+type fixture func(t testing.TB, random *rand.Rand, m mistake)
+
+func readsTicket(in arguments) plan.Call  { return plan.Reads(ticketKey(in.ID)) }
+func writesTicket(in arguments) plan.Call { return plan.Writes(ticketKey(in.ID)) }
+
+var deskMistakes = []mistake{
+	{"a refund changes a user that is not named", "set_status", writesTicket,
+		`set_status also claim plan.Writes(Tree)?\("users`},
+	{"an optional flag deletes more", "delete_ticket", writesTicket,
+		`delete_ticket also claim plan.Writes\("comments/T-10[25]"`},
+	{"the store ignores letter case", "rename_user", func(in arguments) plan.Call { return plan.Writes("users/" + in.Email) },
+		`one spelling`},
+	{"a write is declared as a read", "set_title", readsTicket,
+		`set_title also claim plan.Writes\("tickets/`},
+	{"a key stands for a tree", "list_tickets", func(arguments) plan.Call { return plan.Reads("tickets") },
+		`plan.ReadsTree\("tickets"\)`},
+	{"the second row is forgotten", "transfer", func(in arguments) plan.Call { return plan.Writes(userKey(in.From)) },
+		`transfer also claim plan.Writes\("users/`},
+	{"an insert is free", "create_ticket", free[arguments],
+		`create_ticket also claim plan.Writes(Tree)?\("tickets`},
+	{"a read joins another table", "get_owner", readsTicket,
+		`get_owner also claim plan.Reads(Tree)?\("users`},
+	{"a write reads another table", "charge", func(in arguments) plan.Call { return plan.Writes(userKey(in.Email)) },
+		`charge also claim plan.Reads\("plans/`},
+	{"a write checks that its parent exists", "add_comment", func(in arguments) plan.Call { return plan.Writes("comments/" + in.ID) },
+		`add_comment also claim plan.Reads(Tree)?\("tickets`},
+	{"only the first of a list is claimed", "label_tickets", func(in arguments) plan.Call { return plan.Writes(ticketKeys(in.IDs)[0]) },
+		`label_tickets also claim plan.Writes\("tickets/`},
+	{"a prefix is misspelt", "get_comments", func(in arguments) plan.Call { return plan.Reads("comment/" + in.ID) },
+		`also claim plan.\w+\("comment`},
+	{"the key is made of the wrong argument", "set_price", func(in arguments) plan.Call { return plan.Writes(fmt.Sprint("plans/", in.Amount)) },
+		`plan.Writes\("plans/1`},
+}
+
+var folderMistakes = []mistake{
+	{"a move claims only its source", "move", func(in arguments) plan.Call { return plan.Writes(fileKey(in.From)) },
+		`Proposal`},
+	{"a copy claims only its target", "copy", func(in arguments) plan.Call { return plan.Writes(fileKey(in.To)) },
+		`Proposal`},
+	{"a path is not cleaned", "read", func(in arguments) plan.Call { return plan.Reads("files/" + in.Path) },
+		`one spelling`},
+	{"a listing claims only its folder", "list", func(in arguments) plan.Call { return plan.Reads(fileKey(in.Folder)) },
+		`plan.ReadsTree\("files`},
+	{"an optional backup is not claimed", "write", func(in arguments) plan.Call { return plan.Writes(fileKey(in.Path)) },
+		`Proposal`},
+	{"a read is free", "read", free[arguments],
+		`read also claim plan.Reads\("files/`},
+}
+
+// These change nothing when two calls swap. They show only when the calls overlap.
+var (
+	freeCounter = mistake{"a counter is read and then written", "vote", free[arguments], `only if they run concurrently`}
+	oneFile     = mistake{"one file holds all records", "update_task", writesTicket, `only if they run concurrently`}
+)
+
+func direct(_ testing.TB, request backend) backend { return request }
+
+// TestPlantedMistakes measures the rates in bench/README.md when make declarations runs it.
+func TestPlantedMistakes(t *testing.T) {
+	if *seeds == 0 {
+		t.Skip("takes some seconds for each seed: set -planted.seeds")
+	}
+	for _, m := range append(deskMistakes, freeCounter) {
+		t.Run("HTTP/"+m.name, func(t *testing.T) { assert.Equal(t, *seeds, timesFound(t, deskFixture(overHTTP), m, *seeds)) })
+	}
+	for _, m := range folderMistakes {
+		t.Run("files/"+m.name, func(t *testing.T) { assert.Equal(t, *seeds, timesFound(t, folderFixture, m, *seeds)) })
+	}
+	// These two need a second processor at the right instant, which a busy machine may not have.
+	t.Run("files/"+oneFile.name, func(t *testing.T) { assert.Positive(t, timesFound(t, folderFixture, oneFile, *seeds)) })
+	t.Run("memory/"+freeCounter.name, func(t *testing.T) { timesFound(t, deskFixture(direct), freeCounter, *seeds) })
+
+	t.Run("HTTP/no mistake", func(t *testing.T) { assert.Zero(t, timesFound(t, deskFixture(overHTTP), mistake{}, *seeds)) })
+	t.Run("files/no mistake", func(t *testing.T) { assert.Zero(t, timesFound(t, folderFixture, mistake{}, *seeds)) })
+}
+
+func TestOneExampleLeadsToOtherRecordsFlagsAndSpellings(t *testing.T) {
+	for _, m := range deskMistakes[:3] {
+		assert.Equal(t, 1, timesFound(t, deskFixture(direct), m, 1), m.name)
+	}
+}
+
+// timesFound returns with how many seeds a test fails. A seed draws examples and random messages.
+func timesFound(t *testing.T, check fixture, m mistake, seeds int) (found int) {
+	setFlag(t, "rapid.checks", 100) // the default
+	for seed := 1; seed <= seeds; seed++ {
+		setFlag(t, "rapid.seed", seed)
+		report := reportOf(t, func(t testing.TB) { check(t, seeded(seed), m) })
+		if report == "" {
+			continue
+		}
+		found++
+		assert.Regexp(t, `call \d: `+m.tool+" ", report, "seed %d", seed)
+		assert.Regexp(t, m.advice, report, "seed %d", seed)
+	}
+	t.Logf("reported with %d of %d seeds", found, seeds)
+	return found
+}
+
+// reportOf returns the errors of a test that may fail.
+func reportOf(t *testing.T, test func(testing.TB)) string {
+	r := &recorder{TB: t}
+	var running sync.WaitGroup
+	running.Go(func() { test(r) }) // FailNow ends this goroutine.
+	running.Wait()
+	return r.text.String()
+}
+
+func setFlag(t testing.TB, name string, value int) {
+	old := flag.Lookup(name).Value.String()
+	require.NoError(t, flag.Set(name, fmt.Sprint(value)))
+	t.Cleanup(func() { flag.Set(name, old) })
+}
+
+func seeded(seed int) *rand.Rand { return rand.New(rand.NewPCG(uint64(seed), 0)) }
+
+// arguments has those of all tools of the fixtures.
+type arguments struct {
+	ID, Email, Text, Status, From, To, Path, Folder string
+	IDs                                             []string
+	Amount, Plan                                    int
+	Cascade, Backup                                 bool
+}
+
+// A backend runs the tool with a name.
+type backend func(ctx context.Context, name string, in arguments) (string, error)
+
+// schemaOf returns the schema for a list of parameters. Optional ones end in a question mark.
+func schemaOf(parameters string) json.RawMessage {
+	properties, required := map[string]json.RawMessage{}, []string{}
+	for parameter := range strings.FieldsSeq(parameters) {
+		name, optional := strings.CutSuffix(parameter, "?")
+		if !optional {
+			required = append(required, name)
+		}
+		schema := `{"type":"string"}`
+		switch name {
+		case "ids":
+			schema = `{"type":"array","items":{"type":"string"},"minItems":1}`
+		case "status":
+			schema = `{"enum":["open","closed","refunded"]}`
+		case "amount", "plan":
+			schema = `{"type":"integer"}`
+		case "cascade", "backup":
+			schema = `{"type":"boolean"}`
+		}
+		properties[name] = json.RawMessage(schema)
+	}
+	return mustJSON(map[string]any{"type": "object", "properties": properties, "required": required})
+}
+
+func toolsOf(declarations []declaration, m mistake, run backend) ([]*tool.Tool, error) {
+	var tools []*tool.Tool
+	for _, d := range declarations {
+		if d.name == m.tool {
+			d.classify = m.classify
+		}
+		made, err := tool.New(tool.Spec[json.RawMessage, string]{
+			Name:       d.name,
+			Parameters: schemaOf(d.parameters),
+			Classify: func(raw json.RawMessage) (plan.Call, error) {
+				var in arguments
+				err := json.Unmarshal(raw, &in)
+				return d.classify(in), err
+			},
+			Run: func(ctx context.Context, raw json.RawMessage) (string, error) {
+				var in arguments
+				if err := json.Unmarshal(raw, &in); err != nil {
+					return "", err
+				}
+				return run(ctx, d.name, in)
+			},
+		})
+		if err != nil {
+			return nil, err
+		}
+		tools = append(tools, made)
+	}
+	return tools, nil
+}
+
+// examplesOf returns a call of each tool, with its required arguments taken from newly drawn ones.
+func examplesOf(declarations []declaration, draw func() map[string]any) (examples []tool.Call) {
+	for _, d := range declarations {
+		drawn, used := draw(), map[string]any{}
+		for name := range strings.FieldsSeq(d.parameters) {
+			if !strings.HasSuffix(name, "?") {
+				used[name] = drawn[name]
+			}
+		}
+		examples = append(examples, tool.Call{Name: d.name, Arguments: string(mustJSON(used))})
+	}
+	return examples
+}
+
+func mustJSON(value any) []byte {
+	text, err := json.Marshal(value)
+	if err != nil {
+		panic(err)
+	}
+	return text
+}

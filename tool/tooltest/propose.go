@@ -1,0 +1,164 @@
+package tooltest
+
+import (
+	"fmt"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/keywave-go/keywave/plan"
+)
+
+const overlapHint = `
+The calls go wrong only if they run concurrently, as with one file or one counter for all records.
+Proposal: lock that store, or let these tools claim one key for it, such as plan.Writes("store").`
+
+// A proposer returns advice for two calls that depend on each other without a conflict, or "".
+type proposer func(a, b *probe) string
+
+// proposers go from the most specific cause to the most general one.
+var proposers = []proposer{
+	proposeBase, proposeSpelling, proposeTree, proposeWrite, proposeCommonKey, proposeRead,
+}
+
+const baseHint = `
+The paths %q and %q seem to name one file, but they get different keys.
+Proposal: use %q as the base of relative paths, as the tool does.
+See (*keys.Root).At, and RootContext in adapter.Config.`
+
+func proposeBase(a, b *probe) string {
+	for _, relative := range a.texts() {
+		suffix := "/" + path.Clean(relative)
+		endsAlike := func(c plan.Claim) bool { return strings.HasSuffix(c.Key, suffix) }
+		if !slices.ContainsFunc(a.class.Claims, endsAlike) || !slices.ContainsFunc(b.class.Claims, endsAlike) {
+			continue
+		}
+		for _, absolute := range b.texts() {
+			base, found := strings.CutSuffix(filepath.ToSlash(absolute), suffix)
+			if found && filepath.IsAbs(absolute) && !sharesKey(a.class, b.class) {
+				return fmt.Sprintf(baseHint, relative, absolute, base)
+			}
+		}
+	}
+	return ""
+}
+
+func sharesKey(a, b plan.Call) bool {
+	return slices.ContainsFunc(a.Claims, func(c plan.Claim) bool { return plan.Conflict(plan.Writes(c.Key), b) })
+}
+
+// textsIn returns the strings in a decoded value, sorted.
+func textsIn(value any) []string {
+	if text, ok := value.(string); ok {
+		return []string{text}
+	}
+	var texts []string
+	for _, member := range membersOf(value) {
+		texts = append(texts, textsIn(member)...)
+	}
+	slices.Sort(texts)
+	return texts
+}
+
+func proposeSpelling(a, b *probe) string {
+	plain := func(key string) string {
+		parent, name := path.Split(path.Clean(strings.ToLower(strings.TrimSpace(key))))
+		return parent + strings.TrimLeft(name, "0")
+	}
+	for _, x := range writesOf(a.class) {
+		for _, y := range b.class.Claims {
+			if plain(x.Key) == plain(y.Key) {
+				return fmt.Sprintf("\nThe keys %q and %q seem to name one thing.\n"+
+					"Proposal: make the key from one spelling, as the store does.", x.Key, y.Key)
+			}
+		}
+	}
+	return ""
+}
+
+func proposeTree(a, b *probe) string { return treeHint(a.call.Name, a.class, b.class) }
+
+// proposeWrite looks for a change by a that fits a key of b better than those that a writes.
+func proposeWrite(a, b *probe) string {
+	for _, c := range a.changes {
+		_, ownFit := bestClaim(writesOf(a.class), c)
+		claim, fit := bestClaim(b.class.Claims, c)
+		named := slices.Contains(wordsOf(a.call.Arguments), path.Base(claim.Key))
+		if fit > ownFit || fit > 0 && fit == ownFit && named {
+			return proposeClaim(a, plan.Write, claim)
+		}
+	}
+	if a.writes() && len(writesOf(a.class)) == 0 && len(b.class.Claims) > 0 {
+		return proposeClaim(a, plan.Write, b.class.Claims[0])
+	}
+	return ""
+}
+
+func proposeCommonKey(a, b *probe) string {
+	c, found := a.commonChange(b)
+	if !found && b.writes() && !a.writes() && a.call.Name == b.call.Name {
+		c, found = b.changes[0], true // a writes the value that is there already.
+	}
+	if !found || c.path == "" {
+		return ""
+	}
+	record := first(2, strings.Split(c.path[1:], "/"))
+	if c.before == "" { // Both add a record, so they share the collection.
+		record = record[:1]
+	}
+	return fmt.Sprintf("\nProposal: both calls change %s, so let both claim a key for it, "+
+		"such as plan.Writes(%q).", c.path, path.Join(record...))
+}
+
+// proposeRead assumes that a has claimed its change, and that b depends on it.
+func proposeRead(a, b *probe) string {
+	written := writesOf(a.class)
+	if len(written) == 0 {
+		return ""
+	}
+	claim, fit := bestClaim(written, change{record: b.call.Arguments})
+	if fit == 0 {
+		claim = written[0]
+	}
+	return proposeClaim(b, plan.Read, claim)
+}
+
+func proposeClaim(p *probe, access plan.Access, claim plan.Claim) string {
+	function := "Writes"
+	if access == plan.Read {
+		function = "Reads"
+	}
+	if claim.Tree {
+		function += "Tree"
+	}
+	text := fmt.Sprintf("\nProposal: let %s also claim plan.%s(%q).", p.call.Name, function, claim.Key)
+	parent, name := path.Split(claim.Key)
+	if parent != "" && !claim.Tree && !strings.Contains(p.call.Arguments, name) {
+		text += fmt.Sprintf("\nIts arguments do not name %q: look it up, or claim plan.%sTree(%q).",
+			name, function, path.Dir(claim.Key))
+	}
+	return text
+}
+
+func writesOf(class plan.Call) []plan.Claim {
+	return filter(class.Claims, func(c plan.Claim) bool { return c.Access != plan.Read })
+}
+
+// bestClaim returns the claim whose key has the most names that occur in a change, and how many.
+// The last name, which is usually the id, must be among them.
+func bestClaim(claims []plan.Claim, c change) (best plan.Claim, bestFit int) {
+	stem := func(word string) string { return strings.TrimSuffix(strings.ToLower(word), "s") }
+	occurs := map[string]bool{}
+	for _, word := range wordsOf(strings.ReplaceAll(c.text(), "/", " ")) {
+		occurs[stem(word)] = true
+	}
+	for _, claim := range claims {
+		names := wordsOf(strings.ReplaceAll(claim.Key, "/", " "))
+		fit := len(filter(names, func(name string) bool { return occurs[stem(name)] }))
+		if fit > bestFit && occurs[stem(names[len(names)-1])] {
+			best, bestFit = claim, fit
+		}
+	}
+	return best, bestFit
+}

@@ -1,0 +1,246 @@
+package tooltest
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// A vocabulary has the values that can replace those in an example. They come from the examples,
+// from what these return and change, and from the fresh state, whose format need not be known.
+type vocabulary struct {
+	terms  []*term // those that are offered, in the order of their first use
+	byText map[string]*term
+}
+
+// A term is a value with what is known about its meaning.
+type term struct {
+	text       string
+	shape      string
+	arguments  []string        // the names of the arguments that have this value in examples
+	touched    bool            // an example returns it, or changes something near it
+	listed     bool            // it is among World.Words
+	neighbours map[string]bool // the words directly before and after it in the fresh state
+	origin     *term           // the name from which a tool has made it, as a.txt for a.txt.bak
+}
+
+// These bound how many other values replace one value.
+const (
+	maxForName = 12 // one that occurs in the state
+	maxForText = 4  // any other
+)
+
+func newVocabulary(examples []*probe, state string, words []string) *vocabulary {
+	v := &vocabulary{byText: map[string]*term{}}
+	for _, p := range examples {
+		v.addArgument("", decode(p.call.Arguments))
+	}
+	for _, word := range words {
+		v.term(word).listed = true
+	}
+	for _, p := range slices.Concat(filter(examples, (*probe).writes), examples) {
+		for _, word := range p.words {
+			v.term(word).touched = true
+		}
+	}
+	previous := v.term("")
+	for _, word := range wordsOf(state) {
+		current := v.term(word)
+		current.neighbours["after "+previous.text] = true
+		previous.neighbours["before "+word] = true
+		previous = current
+	}
+	return v
+}
+
+func (v *vocabulary) term(text string) *term {
+	t := v.byText[text]
+	if t == nil {
+		t = &term{text: text, shape: shapeOf(text), neighbours: map[string]bool{}}
+		v.byText[text] = t
+		v.terms = append(v.terms, t)
+	}
+	return t
+}
+
+func (v *vocabulary) addArgument(name string, value any) {
+	switch value := value.(type) {
+	case map[string]any:
+		for _, member := range slices.Sorted(maps.Keys(value)) {
+			v.addArgument(member, value[member])
+		}
+	case []any:
+		for _, item := range value {
+			v.addArgument(name, item)
+		}
+	case string, json.Number:
+		t := v.term(fmt.Sprint(value))
+		t.arguments = append(t.arguments, name)
+	}
+}
+
+// focusOnUnnamed offers from now on only the words near changes that are in no call's arguments.
+func (v *vocabulary) focusOnUnnamed(probes []*probe) {
+	var arguments []string
+	for _, p := range probes {
+		arguments = append(arguments, wordsOf(p.call.Arguments)...)
+	}
+	named := setOf(arguments)
+	var unnamed []*term
+	for _, p := range filter(probes, (*probe).writes) {
+		for _, word := range filter(p.words, func(word string) bool { return !named[word] }) {
+			t := v.term(word)
+			for _, argument := range p.texts() {
+				origin := v.byText[argument]
+				if origin != nil && origin.isName() && strings.Contains(word, argument) {
+					t.origin = origin
+				}
+			}
+			unnamed = append(unnamed, t)
+		}
+	}
+	v.terms = distinct(unnamed)
+}
+
+// isName reports whether the term seems to name something, unlike a free text.
+func (t *term) isName() bool { return t.listed || len(t.neighbours) > 0 }
+
+// similar returns values that probably name the same kind of thing as the value of an argument.
+func (v *vocabulary) similar(argument, value string) []string {
+	original := v.term(value)
+	limit := maxForText
+	if original.isName() {
+		limit = maxForName
+	}
+	return v.best(limit, func(t *term) int { return t.likeness(argument, original) })
+}
+
+// guesses returns values for an argument that an example does not have.
+func (v *vocabulary) guesses(argument string) []string {
+	return v.best(maxForName, func(t *term) int {
+		if len(t.arguments) == 0 && !t.listed {
+			return 0
+		}
+		return 1 + points(4, slices.Contains(t.arguments, argument)) + points(2, len(t.neighbours) > 0)
+	})
+}
+
+// best returns the terms with the highest positive scores.
+func (v *vocabulary) best(limit int, score func(*term) int) []string {
+	scores := map[string]int{}
+	var texts []string
+	for _, t := range v.terms {
+		if s := score(t); s > 0 {
+			scores[t.text] = s
+			texts = append(texts, t.text)
+		}
+	}
+	slices.SortStableFunc(texts, func(a, b string) int { return scores[b] - scores[a] })
+	return first(limit, texts)
+}
+
+// likeness scores t as a replacement for the original value of an argument. Zero means unfit.
+func (t *term) likeness(argument string, original *term) int {
+	sameArgument := slices.Contains(t.arguments, argument)
+	bothListed := t.listed && original.listed
+	fromUser := t.listed || len(t.arguments) > 0
+	switch {
+	case t == original:
+		return 0
+	case !fromUser && leadsOutside(t.text):
+		return 0
+	case t.origin != nil && (t.origin.shape == original.shape || t.origin.listed && original.listed):
+		return 5
+	case t.shape != original.shape && !sameArgument && !bothListed:
+		return 0
+	case !sameArgument && isDigits(t.text) && len(t.text) > len(original.text)+1:
+		return 0 // A time stamp must not become a count or a number of seconds to wait.
+	}
+	sameColumn := false
+	for neighbour := range t.neighbours {
+		sameColumn = sameColumn || original.neighbours[neighbour]
+	}
+	return 1 + points(6, sameArgument) + points(4, sameColumn || bothListed) +
+		points(2, len(t.arguments) > 0) + points(2, t.touched) + points(1, len(t.text) == len(original.text))
+}
+
+func points(n int, condition bool) int {
+	if condition {
+		return n
+	}
+	return 0
+}
+
+// leadsOutside reports whether a text, taken as a path or URL, can name something beyond the world.
+func leadsOutside(text string) bool {
+	return filepath.IsAbs(text) || strings.HasPrefix(text, "/") || strings.HasPrefix(text, "~") ||
+		strings.Contains(text, "..") || strings.Contains(text, "://")
+}
+
+var (
+	wordPattern   = regexp.MustCompile(`[\pL\pN#_./][\pL\pN#_./@+-]*[\pL\pN]|[\pL\pN]`)
+	phrasePattern = regexp.MustCompile(`"(\pL+(?: [\pL\pN]+){1,2})"`)
+	alphanumeric  = regexp.MustCompile(`[\pL\pN]+`)
+	escapes       = strings.NewReplacer(`\n`, " ", `\t`, " ", `\"`, `"`)
+)
+
+// wordsOf returns what can be an id, a path or an address in a text, and short names in quotes.
+func wordsOf(text string) []string {
+	text = escapes.Replace(text)
+	words := wordPattern.FindAllString(text, -1)
+	for _, match := range phrasePattern.FindAllStringSubmatch(text, -1) {
+		words = append(words, match[1])
+	}
+	return words
+}
+
+func wordsOfProbe(p *probe) []string {
+	words := wordsOf(p.call.Arguments)
+	for _, c := range p.changes {
+		words = append(words, wordsOf(c.text())...)
+	}
+	if !p.result.failed {
+		words = append(words, wordsOf(p.result.content)...)
+	}
+	words = first(200, distinct(words)) // Each pair of probes compares its words.
+	slices.Sort(words)
+	return words
+}
+
+// shapeOf returns the same text for ids of one kind, such as #W123 and #W45, or two addresses.
+func shapeOf(text string) string {
+	if isDigits(text) {
+		return "0"
+	}
+	return alphanumeric.ReplaceAllStringFunc(text, func(part string) string {
+		if strings.ContainsAny(part, digits) {
+			return "9"
+		}
+		return "a"
+	})
+}
+
+const digits = "0123456789"
+
+func isDigits(text string) bool { return text != "" && strings.Trim(text, digits) == "" }
+
+// spellingsOf returns a text, and other ways to write it that a tool may take for the same.
+func spellingsOf(text string) []string {
+	switch {
+	case text == "":
+		return []string{text}
+	case leadsOutside(text): // In another letter case, it would name something else out there.
+		return []string{text, text + "/"}
+	case isDigits(text):
+		return []string{text, "0" + text, text + " "}
+	}
+	all := []string{text, strings.ToUpper(text), strings.ToLower(text), text + " "}
+	if !strings.ContainsAny(text, " \t\n") {
+		all = append(all, "./"+text, text+"/")
+	}
+	return distinct(all)
+}
