@@ -35,8 +35,8 @@ func (r *Report) Summary() []string {
 	}
 	say("You waited %s for the tools of %s with several calls, and %s for those with one.",
 		timeline.Short(w.Recorded), count(w.Messages, "message"), timeline.Short(w.Single))
-	say("The rolling pool, which runs each call alone that writes, would have taken %s for the same calls. "+
-		"Keyed, which keeps apart only what uses the same, would have taken %s.", timeline.Short(w.Rolling), timeline.Short(w.Keyed))
+	say("The rolling pool, which runs every write alone, would have taken %s for the same calls. "+
+		"keywave, which delays only conflicting calls, would have taken %s.", timeline.Short(w.Rolling), timeline.Short(w.Keyed))
 	switch saved := w.Recorded - w.Keyed; {
 	case saved < -clearly:
 		say("That is longer than recorded: both run unknown tools and commands that may write alone, and the agent did not.")
@@ -51,18 +51,18 @@ func (r *Report) headline() string {
 	for _, f := range r.Overlaps {
 		overlaps += f.Count()
 	}
-	judged := fmt.Sprintf("%d of %s with several calls could be judged.", r.Judged, count(r.Several, "message"))
+	scope := fmt.Sprintf("The logs have enough detail for %d of %s with several calls.", r.Judged, count(r.Several, "message"))
 	switch {
 	case r.Several == 0:
 		return fmt.Sprintf("Each of %s has a single call, so there is nothing to run at the same time.", count(r.Messages, "message"))
 	case overlaps > 0:
-		return fmt.Sprintf("%s In %s, calls that conflict ran at the same time.", judged, count(overlaps, "message"))
+		return fmt.Sprintf("Conflicting calls overlapped in %s. %s", count(overlaps, "message"), scope)
 	case r.NoStart == r.Several:
-		return judged + " The logs do not say when calls started, so they cannot show whether calls that conflict ran at the same time."
+		return "The logs do not say when calls started, so they cannot show whether conflicting calls overlapped."
 	case r.Judged == 0:
-		return judged
+		return "The logs do not show whether conflicting calls overlapped."
 	}
-	return judged + " There, no calls that conflict ran at the same time."
+	return "No overlap of conflicting calls was found. " + scope
 }
 
 func (f Finding) usesServer() bool {
@@ -79,7 +79,7 @@ func count(n int, what string) string {
 // Timelines returns drawings of the example: as recorded, in the rolling pool, and keyed. There are none if the log has no
 // times.
 func (f Finding) Timelines() []timeline.Timeline {
-	all := []timeline.Timeline{{Title: "As recorded", Color: "recorded"}, {Title: "Rolling pool", Color: "rolling"}, {Title: "Keyed", Color: "keyed"}}
+	all := []timeline.Timeline{{Title: "As recorded", Color: "recorded"}, {Title: "Rolling pool", Color: "rolling"}, {Title: "keywave", Color: "keyed"}}
 	var length time.Duration
 	for _, c := range f.Example {
 		for i, s := range []Span{c.Recorded, c.Rolling, c.Keyed} {

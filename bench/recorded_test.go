@@ -13,7 +13,7 @@ import (
 
 // TestRecordedMessages counts what bench/README.md says about recorded messages. Run it with -v.
 func TestRecordedMessages(t *testing.T) {
-	all, err := recorded.Read("testdata/messages.jsonl")
+	all, err := recorded.Read("testdata/messages.jsonl.gz")
 	require.NoError(t, err)
 	messages, onlyRead, atOnce, overlapped := 0, 0, 0, 0
 	total := map[string]time.Duration{}
@@ -51,5 +51,5 @@ func TestRecordedMessages(t *testing.T) {
 	t.Logf("%d messages of agents that run all calls at once; in %d of them, calls that conflict overlapped", atOnce, overlapped)
 	t.Log("time from the last call to the last result:", fmt.Sprint(total))
 	require.LessOrEqual(t, total["keyed"], total["rolling pool"])
-	require.Equal(t, 2, overlapped)
+	require.Equal(t, 9, overlapped)
 }

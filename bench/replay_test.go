@@ -53,7 +53,7 @@ func TestOverlappingEditsAreFound(t *testing.T) {
 	assert.Len(t, f.Example, 3, "the message with the most conflicts")
 	assert.Equal(t, []int{0, 1}, f.Example[2].After)
 	assert.Equal(t, 1, r.Unclear)
-	assert.Equal(t, "4 of 5 messages with several calls could be judged. In 2 messages, calls that conflict ran at the same time.", r.Summary()[0])
+	assert.Equal(t, "Conflicting calls overlapped in 2 messages. The logs have enough detail for 4 of 5 messages with several calls.", r.Summary()[0])
 }
 
 func TestABoundedReportCountsEverything(t *testing.T) {
@@ -94,8 +94,7 @@ func TestLogsWithoutTimes(t *testing.T) {
 		c.Arrived, c.Started, c.Ended = time.Time{}, time.Time{}, time.Time{}
 	}
 	r := Replay([]*transcript.Message{m}, 8)
-	assert.Equal(t, []string{"0 of 1 message with several calls could be judged. " +
-		"The logs do not say when calls started, so they cannot show whether calls that conflict ran at the same time."}, r.Summary())
+	assert.Equal(t, []string{"The logs do not say when calls started, so they cannot show whether conflicting calls overlapped."}, r.Summary())
 }
 
 func TestCopiesCountOnce(t *testing.T) {
@@ -123,7 +122,7 @@ func TestPage(t *testing.T) {
 	m := message("<b>", "edit a 0 2", "edit a 1 3")
 	page, err := Replay([]*transcript.Message{m}, 8).Page()
 	require.NoError(t, err)
-	assert.Contains(t, string(page), "<h1>1 of 1 message with several calls could be judged. In 1 message, calls that conflict ran at the same time.</h1>")
+	assert.Contains(t, string(page), "<h1>Conflicting calls overlapped in 1 message. The logs have enough detail for 1 of 1 message with several calls.</h1>")
 	assert.Contains(t, string(page), "1 call too early")
 	assert.NotContains(t, string(page), "<b>:7", "text of logs is no markup")
 	for _, outside := range []string{"<script", "http://", "https://", "src="} {

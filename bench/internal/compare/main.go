@@ -38,26 +38,33 @@ type workload struct {
 
 var usual = workload{writes: 1.0 / 3, spread: 1000, limit: exec.DefaultLimit}
 
+const admissionsRule = "|----------------------|-------------:|-------------:|-------------:|-------------:|-------------:|"
+
 func main() {
 	log.SetFlags(0)
 	printTables(os.Stdout)
 	check(os.WriteFile("comparison.svg", chart(), 0o644))
-	fmt.Println("\nEach cell has the time, rolling pool = 1, and how many messages were slower.")
+	fmt.Println("\nIn the last table, a cell has the time, rolling pool = 1, and how many messages were slower.")
+	fmt.Println("The shop tasks are no recording: they are the expected actions of tau-bench, all equally long.")
 	fmt.Println("The chart is in bench/comparison.svg.")
 }
 
 func printTables(out io.Writer) {
-	fmt.Fprintln(out, "| messages     | admission    | time, rolling pool = 1 | longest chain = 1 | slower than the rolling pool | out of order |")
-	fmt.Fprintln(out, "|--------------|--------------|-----------------------:|------------------:|-----------------------------:|-------------:|")
-	sample := sample()
-	printDetails(out, fmt.Sprint(len(sample), " recorded"), compare(usual.limit, sample))
+	fmt.Fprintln(out, "| messages       | admission    | time, rolling pool = 1 | longest chain = 1 | slower than the rolling pool | out of order |")
+	fmt.Fprintln(out, "|----------------|--------------|-----------------------:|------------------:|-----------------------------:|-------------:|")
+	recordings := readRecordings()
+	name := fmt.Sprintf("%d,%03d recorded", len(recordings)/1000, len(recordings)%1000)
+	printDetails(out, name, compare(usual.limit, recordings))
 	printDetails(out, "5,000 random", usual.compare())
+
+	fmt.Fprintln(out)
+	printShop(out)
 
 	fmt.Fprint(out, "\n| random messages with |")
 	for _, a := range admissions {
 		fmt.Fprintf(out, " %12s |", a.name)
 	}
-	fmt.Fprintln(out, "\n|----------------------|-------------:|-------------:|-------------:|-------------:|-------------:|")
+	fmt.Fprintln(out, "\n"+admissionsRule)
 	for _, percent := range []float64{0, 10, 50, 100} {
 		printRow(out, fmt.Sprint(percent, " % writes"), workload{percent / 100, usual.spread, usual.limit})
 	}
@@ -76,7 +83,7 @@ func printDetails(out io.Writer, name string, all []bench.Comparison) {
 		if c.Slower > 0 {
 			slower = fmt.Sprintf("%d, up to %.2f times", c.Slower, c.Worst)
 		}
-		fmt.Fprintf(out, "| %-12s | %-12s | %22.3f | %17.3f | %28s | %12d |\n",
+		fmt.Fprintf(out, "| %-14s | %-12s | %22.3f | %17.3f | %28s | %12d |\n",
 			name, admissions[i].name, ratio(c.Time, c.Rolling), ratio(c.Time, c.Chain), slower, c.OutOfOrder)
 		name = ""
 	}
@@ -92,13 +99,13 @@ func printRow(out io.Writer, name string, w workload) {
 
 func ratio(a, b time.Duration) float64 { return float64(a) / float64(b) }
 
-// sample returns the recorded messages, without those that start sub-agents: the logs do not say
-// what these use.
-func sample() (messages [][]bench.TimedCall) {
-	all, err := recorded.Read("testdata/messages.jsonl")
+// readRecordings returns the recorded messages, without those that start sub-agents: the logs do
+// not say what these use. Messages with a call of unknown duration are left out too.
+func readRecordings() (messages [][]bench.TimedCall) {
+	all, err := recorded.Read("testdata/messages.jsonl.gz")
 	check(err)
 	for _, m := range all {
-		if slices.ContainsFunc(m.Calls, func(c recorded.Call) bool { return c.Access == "spawn" }) {
+		if slices.ContainsFunc(m.Calls, func(c recorded.Call) bool { return c.Access == "spawn" || c.Untimed }) {
 			continue
 		}
 		var calls []bench.TimedCall

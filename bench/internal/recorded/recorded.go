@@ -1,9 +1,11 @@
-// Package recorded reads the sample of recorded messages that bench/testdata/README.md describes.
+// Package recorded reads the recorded messages that bench/testdata/README.md describes.
 package recorded
 
 import (
+	"compress/gzip"
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 	"time"
@@ -11,7 +13,7 @@ import (
 	"github.com/keywave-go/keywave/plan"
 )
 
-// A Message is a line of the sample.
+// A Message is a line of the file.
 type Message struct {
 	Agent string
 	Calls []Call
@@ -23,13 +25,23 @@ type Call struct {
 	Keys                  map[string]string
 	Start, Took, Estimate time.Duration // in milliseconds
 	Guess                 bool
+	Untimed               bool // the log does not say how long it took
 }
 
-// Read reads the sample.
+// Read reads a file that is compressed with gzip.
 func Read(path string) ([]Message, error) {
-	data, err := os.ReadFile(path)
+	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
+	}
+	defer file.Close()
+	plain, err := gzip.NewReader(file)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	data, err := io.ReadAll(plain)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	var messages []Message
 	for line := range strings.Lines(string(data)) {

@@ -131,7 +131,7 @@ func printReport(out output, r *bench.Report) {
 	for _, findings := range []struct {
 		title string
 		all   []bench.Finding
-	}{{"What went wrong", r.Overlaps}, {"What keyed would have made faster", r.Faster}} {
+	}{{"What went wrong", r.Overlaps}, {"What keywave would have made faster", r.Faster}} {
 		for i, f := range findings.all {
 			if i == 0 {
 				fmt.Fprintf(out, "\n%s:\n", findings.title)

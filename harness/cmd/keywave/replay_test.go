@@ -17,7 +17,8 @@ func TestReplay(t *testing.T) {
 	require.NoError(t, err)
 	out, err := keywave(t, "replay", logs, "--html", "page.html")
 	require.NoError(t, err)
-	assert.Contains(t, out, "of 15 messages with several calls could be judged. In 1 message, calls that conflict")
+	assert.Contains(t, out, "Conflicting calls overlapped in 1 message.")
+	assert.Contains(t, out, "of 15 messages with several calls.")
 	assert.Contains(t, out, "1 × mcp__files__edit_file and mcp__files__edit_file of one file")
 	assert.Contains(t, out, "1 program of Codex made 2 calls.\n")
 	assert.FileExists(t, "page.html")
@@ -42,7 +43,7 @@ func TestReplayFollowsALinkToADirectory(t *testing.T) {
 	require.NoError(t, os.Symlink(dir, filepath.Join(dir, "loop")))
 	out, err := keywave(t, "replay", link)
 	require.NoError(t, err)
-	assert.Contains(t, out, "1 of 1 message with several calls could be judged.")
+	assert.Contains(t, out, "enough detail for 1 of 1 message with several calls.")
 	assert.Contains(t, out, "old.jsonl.zst: it is compressed")
 }
 
