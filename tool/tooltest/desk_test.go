@@ -305,7 +305,6 @@ func deskFixture(transport func(testing.TB, backend) backend) fixture {
 
 // BenchmarkSixteenTools is one whole test of right declarations, with new tools for each world.
 func BenchmarkSixteenTools(b *testing.B) {
-	setFlag(b, "rapid.checks", 100)
 	world := tooltest.World[*desk]{New: newDesk, Digest: (*desk).dump, Examples: deskExamples(seeded(1))}
 	worlds := 0
 	for b.Loop() {

@@ -67,10 +67,10 @@ func (c *checker[W]) explore(t rapid.TB) {
 		values:     c.world.Values,
 		spellings:  c.world.Spellings,
 	}
-	c.probeVariations(t, v, seeds, maxVariations)
+	c.probeVariations(t, v, seeds, c.scaled(maxVariations))
 	// Variations reach things that no call names yet, such as a backup file that one has created.
 	v.vocabulary.focusOnUnnamed(c.probes)
-	c.probeVariations(t, v, seeds, maxFollowUps)
+	c.probeVariations(t, v, seeds, c.scaled(maxFollowUps))
 	c.probes = withoutNonsense(c.probes, c.freshState)
 	sortByNovelty(c.probes)
 

@@ -87,7 +87,7 @@ func (c *checker[W]) hint(t rapid.TB, calls []tool.Call, classes []plan.Call) st
 		return fmt.Sprintf(dependenceHint, d.later+1, d.earlier+1, claims(d.before), claims(d.after),
 			calls[d.later].Name, calls[d.earlier].Name)
 	}
-	probes := c.probe(t, calls, nil)
+	probes := c.probesForHint(t, calls)
 	var likely, others []pair
 	for i, a := range probes {
 		a.class = classes[i]
@@ -109,6 +109,22 @@ func (c *checker[W]) hint(t rapid.TB, calls []tool.Call, classes []plan.Call) st
 		}
 	}
 	return "\nProposal: give what these calls share a key, and let them claim it with plan.Writes."
+}
+
+// probesForHint probes the calls of a message. A call that changes nothing by itself may need the
+// earlier ones, so it gets the changes that it makes after them.
+func (c *checker[W]) probesForHint(t rapid.TB, calls []tool.Call) []*probe {
+	probes := c.probe(t, calls, nil)
+	w := c.open(t)
+	defer w.close()
+	for _, p := range probes {
+		before := w.state()
+		w.runAlone(p.call)
+		if !p.writes() {
+			p.changes = diff(before, w.state())
+		}
+	}
+	return probes
 }
 
 // affects reports whether b returns or changes something else after a.

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -67,16 +68,22 @@ func (w *instance) state() string {
 
 // classify drops errors, because a call that cannot be classified is exclusive.
 func (w *instance) classify(calls ...tool.Call) []plan.Call {
-	classes, _ := tool.Classify(w.tools, calls)
+	classes, _ := new(tool.Pipeline).ClassifyContext(w.ctx, w.tools, calls)
 	return classes
 }
 
 func (w *instance) execute(p *tool.Pipeline, call tool.Call) (tool.Result, error) {
-	results, err := p.Run(w.ctx, w.tools, []tool.Call{call})
+	results, err := p.Run(w.ctx, w.tools, []tool.Call{call}, exec.OnUnclaimed(w.noteMissingClaim))
 	if err != nil {
 		return tool.Result{}, err
 	}
 	return results[0], nil
+}
+
+func (w *instance) noteMissingClaim(err *exec.UnclaimedError) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.unclaimed = append(w.unclaimed, err.Error())
 }
 
 // missingClaims returns what exec.CheckClaims has found in this world.

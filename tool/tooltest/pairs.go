@@ -179,7 +179,7 @@ func (c *checker[W]) tryCrowds(t rapid.TB) failure {
 		for _, p := range crowd {
 			calls = append(calls, p.call)
 		}
-		f := c.compareAndShrink(t, calls, luckyRounds)
+		f := c.compareAndShrink(t, calls, c.scaled(luckyRounds))
 		if f.found() {
 			return f
 		}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/failing"
 )
 
 var seeds = flag.Int("planted.seeds", 0, "try all planted mistakes with this many seeds")
@@ -99,8 +99,8 @@ func TestPlantedMistakes(t *testing.T) {
 	t.Run("files/"+oneFile.name, func(t *testing.T) { assert.Positive(t, timesFound(t, folderFixture, oneFile, *seeds)) })
 	t.Run("memory/"+freeCounter.name, func(t *testing.T) { timesFound(t, deskFixture(direct), freeCounter, *seeds) })
 
-	t.Run("HTTP/no mistake", func(t *testing.T) { assert.Zero(t, timesFound(t, deskFixture(overHTTP), mistake{}, *seeds)) })
-	t.Run("files/no mistake", func(t *testing.T) { assert.Zero(t, timesFound(t, folderFixture, mistake{}, *seeds)) })
+	t.Run("right/HTTP", func(t *testing.T) { assert.Zero(t, timesFound(t, deskFixture(overHTTP), mistake{}, *seeds)) })
+	t.Run("right/files", func(t *testing.T) { assert.Zero(t, timesFound(t, folderFixture, mistake{}, *seeds)) })
 }
 
 func TestOneExampleLeadsToOtherRecordsFlagsAndSpellings(t *testing.T) {
@@ -111,10 +111,9 @@ func TestOneExampleLeadsToOtherRecordsFlagsAndSpellings(t *testing.T) {
 
 // timesFound returns with how many seeds a test fails. A seed draws examples and random messages.
 func timesFound(t *testing.T, check fixture, m mistake, seeds int) (found int) {
-	setFlag(t, "rapid.checks", 100) // the default
 	for seed := 1; seed <= seeds; seed++ {
 		setFlag(t, "rapid.seed", seed)
-		report := reportOf(t, func(t testing.TB) { check(t, seeded(seed), m) })
+		report := failing.Report(t, func(t testing.TB) { check(t, seeded(seed), m) })
 		if report == "" {
 			continue
 		}
@@ -124,15 +123,6 @@ func timesFound(t *testing.T, check fixture, m mistake, seeds int) (found int) {
 	}
 	t.Logf("reported with %d of %d seeds", found, seeds)
 	return found
-}
-
-// reportOf returns the errors of a test that may fail.
-func reportOf(t *testing.T, test func(testing.TB)) string {
-	r := &recorder{TB: t}
-	var running sync.WaitGroup
-	running.Go(func() { test(r) }) // FailNow ends this goroutine.
-	running.Wait()
-	return r.text.String()
 }
 
 func setFlag(t testing.TB, name string, value int) {

@@ -22,7 +22,9 @@ func report(calls []tool.Call, want, got outcome) string {
 		}
 		steps[i] = strings.Join(names, " together with ")
 	}
-	fmt.Fprintf(&b, "order: %s\n", strings.Join(steps, ", then "))
+	if len(calls) > 1 {
+		fmt.Fprintf(&b, "order: %s\n", strings.Join(steps, ", then "))
+	}
 	for i := range calls {
 		what := fmt.Sprintf("result of call %d", i+1)
 		switch one, other := want.results[i], got.results[i]; {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -52,7 +53,10 @@ type World[W any] struct {
 
 	// Pairs is how many pairs of calls are run in both orders and concurrently, which takes three
 	// worlds for each. Up to 20 times as many pairs get a cheaper test, in which many calls that
-	// change nothing share a world. The default is 40 for each tool. A negative number means none.
+	// change nothing share a world. The default is 40 for each tool, and the maximum a million.
+	//
+	// The numbers of variations and of concurrent runs follow in proportion, so this is the setting
+	// for a faster or a deeper test. A negative number leaves the examples and random messages.
 	Pairs int
 
 	// HintWideClaims logs the tools that seem to claim more than they use. That never fails the
@@ -139,7 +143,10 @@ type checker[W any] struct {
 	seen   map[string]failure // by message, so that rapid can reproduce a failure that needs luck
 }
 
-const defaultPairsPerTool = 40
+const (
+	defaultPairsPerTool = 40
+	maxPairs            = 1_000_000
+)
 
 // newChecker finds the calls from which a test makes its messages.
 func newChecker[W any](t rapid.TB, world World[W], tools func(W) ([]*tool.Tool, error)) *checker[W] {
@@ -162,9 +169,16 @@ func newChecker[W any](t rapid.TB, world World[W], tools func(W) ([]*tool.Tool, 
 	if len(c.source.tools) == 0 {
 		t.Fatalf("there are no tools to test")
 	}
-	c.world.Pairs = max(0, cmp.Or(world.Pairs, defaultPairsPerTool*len(c.source.tools)))
+	pairs := cmp.Or(world.Pairs, defaultPairsPerTool*len(c.source.tools))
+	c.world.Pairs = min(max(0, pairs), maxPairs)
 	c.explore(t)
 	return c
+}
+
+// scaled adapts an amount of work that goes with the default budget to the user's budget.
+func (c *checker[W]) scaled(amount int) int {
+	share := float64(c.world.Pairs) / float64(defaultPairsPerTool*len(c.source.tools))
+	return int(math.Ceil(share * float64(amount)))
 }
 
 // inspect notes the tools and the state of a fresh world.

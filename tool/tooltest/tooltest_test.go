@@ -9,7 +9,6 @@ import (
 	"path"
 	"runtime"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -17,12 +16,12 @@ import (
 
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/failing"
 	"github.com/keywave-go/keywave/tool/tooltest"
 )
 
 func TestMain(m *testing.M) {
 	flag.Set("rapid.nofailfile", "true") // tests fail here on purpose
-	flag.Set("rapid.checks", "500")      // also with -short, none of them passes by luck
 	os.Exit(m.Run())
 }
 
@@ -54,32 +53,10 @@ func failure(t *testing.T, wrong func(*notes) (*tool.Tool, error)) string {
 }
 
 func failureOf(t *testing.T, world tooltest.World[*notes], tools func(*notes) ([]*tool.Tool, error)) string {
-	r := &recorder{TB: t}
-	done := make(chan struct{})
-	go func() { // FailNow ends it
-		defer close(done)
-		tooltest.Check(r, world, tools)
-	}()
-	<-done
-	t.Log(r.text.String())
-	return r.text.String()
+	report := failing.Report(t, func(t testing.TB) { tooltest.Check(t, world, tools) })
+	t.Log(report)
+	return report
 }
-
-// A recorder is a test that may fail.
-type recorder struct {
-	testing.TB
-	text   strings.Builder
-	failed bool
-}
-
-func (r *recorder) Logf(string, ...any) {}
-func (r *recorder) Errorf(format string, args ...any) {
-	r.failed = true
-	fmt.Fprintf(&r.text, format+"\n", args...)
-}
-func (r *recorder) Fatalf(format string, args ...any) { r.Errorf(format, args...); r.FailNow() }
-func (r *recorder) FailNow()                          { r.failed = true; runtime.Goexit() }
-func (r *recorder) Failed() bool                      { return r.failed }
 
 func TestFindsWrongClaims(t *testing.T) {
 	for name, wrong := range map[string]func(*notes) (*tool.Tool, error){

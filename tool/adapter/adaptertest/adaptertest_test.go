@@ -5,8 +5,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
-	"runtime"
-	"sync"
+	"os"
 	"sync/atomic"
 	"testing"
 
@@ -14,6 +13,7 @@ import (
 
 	"github.com/keywave-go/keywave/tool/adapter"
 	"github.com/keywave-go/keywave/tool/adapter/adaptertest"
+	"github.com/keywave-go/keywave/tool/internal/failing"
 	"github.com/keywave-go/keywave/tool/rules"
 	"github.com/keywave-go/keywave/tool/tooltest"
 )
@@ -33,28 +33,18 @@ func check(t testing.TB, rule rules.Rule) {
 	})
 }
 
-type failing struct {
-	testing.TB
-	report string
+func TestMain(m *testing.M) {
+	flag.Set("rapid.nofailfile", "true") // tests fail here on purpose
+	os.Exit(m.Run())
 }
 
-func (f *failing) Errorf(format string, args ...any) { f.report += fmt.Sprintf(format, args...) }
-func (f *failing) Fatalf(format string, args ...any) { f.Errorf(format, args...); f.FailNow() }
-func (f *failing) FailNow()                          { runtime.Goexit() }
-func (f *failing) Fail()                             {}
-
 func TestOnlyTheRightDeclarationPasses(t *testing.T) {
-	require.NoError(t, flag.Set("rapid.nofailfile", "true"))
 	check(t, rules.WritesKey("counter", ""))
 
 	for want, rule := range map[string]rules.Rule{
 		"claims too little": rules.ReadsKey("counter", ""),
 		`argument "stpe"`:   rules.WritesKey("counter", "stpe"),
 	} {
-		wrong := &failing{TB: t}
-		var wg sync.WaitGroup
-		wg.Go(func() { check(wrong, rule) })
-		wg.Wait()
-		require.Contains(t, wrong.report, want)
+		require.Contains(t, failing.Report(t, func(t testing.TB) { check(t, rule) }), want)
 	}
 }

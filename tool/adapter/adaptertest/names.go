@@ -14,14 +14,15 @@ import (
 
 // checkNames finds misspelt names. They make calls run alone, so no result would show them.
 func checkNames(c adapter.Config, tools []adapter.Tool) error {
-	unused := slices.Concat(slices.Sorted(maps.Keys(c.Rules)), slices.Sorted(maps.Keys(c.Funcs)))
+	unused := slices.Concat(slices.Sorted(maps.Keys(c.Rules)), slices.Sorted(maps.Keys(c.Funcs)),
+		slices.Sorted(maps.Keys(c.ContextFuncs)))
 	var undeclared []string
 	for _, t := range tools {
 		unused = slices.DeleteFunc(unused, func(name string) bool {
 			_, matches := rules.Rules{name: {}}.Find(t.Name)
 			return matches
 		})
-		if c.Funcs[t.Name] != nil {
+		if c.Funcs[t.Name] != nil || c.ContextFuncs[t.Name] != nil {
 			continue
 		}
 		if _, ok := c.Rules.Find(t.Name); !ok {

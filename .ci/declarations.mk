@@ -1,0 +1,19 @@
+.PHONY: declarations checkrules
+ci: declarations checkrules
+
+SEEDS ?= 20
+
+# Two processes share the table, because rapid has one seed for a whole process.
+planted = GOGC=400 $(GO) test -vet=off -count 1 -timeout 20m -v ./tool/tooltest -run 'PlantedMistakes/$(1)' -planted.seeds $(SEEDS)
+
+declarations:        ## how often tooltest finds each planted mistake, and that right declarations pass
+	@out=$$(mktemp); trap 'rm -f "$$out"' EXIT; \
+	$(call planted,HTTP) >"$$out" & \
+	$(call planted,(files|memory|right)); status=$$?; \
+	wait $$! || status=1; cat "$$out"; exit $$status
+
+checkrules:          ## the example that checks rules against a published MCP server, which is installed in a temporary folder
+	@command -v npm >/dev/null || { apt-get update && apt-get install -y --no-install-recommends nodejs npm; }
+	@set -e; dir=$$(mktemp -d); trap 'rm -rf "$$dir"' EXIT; \
+	npm install --silent --no-fund --no-audit --ignore-scripts --prefix "$$dir" @modelcontextprotocol/server-memory@2026.8.31; \
+	MEMORY_SERVER="$$dir/node_modules/.bin/mcp-server-memory" $(GO) test -vet=off -timeout 5m -v ./tool/examples/checkrules

@@ -1,0 +1,33 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/tooltest"
+)
+
+var world = tooltest.World[*shop]{
+	New: func() (*shop, error) { return newShop(), nil },
+	Digest: func(s *shop) (string, error) {
+		state, err := json.Marshal(map[string]any{"orders": s.orders.rows, "customers": s.customers.rows})
+		return string(state), err
+	},
+	Examples: []tool.Call{
+		{Name: "get_customer", Arguments: `{"id":"C1"}`},
+		{Name: "cancel_order", Arguments: `{"id":"W1"}`},
+	},
+}
+
+func TestDeclarations(t *testing.T) {
+	tooltest.Check(t, world, (*shop).tools)
+}
+
+func FuzzDeclarations(f *testing.F) {
+	f.Add(bytes.Repeat([]byte("seed input."), 200)) // rapid skips inputs that are too short
+	f.Fuzz(rapid.MakeFuzz(tooltest.Property(world, (*shop).tools)))
+}
