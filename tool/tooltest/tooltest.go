@@ -74,25 +74,26 @@ type World[W any] struct {
 func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, error)) {
 	t.Helper()
 	c := newChecker(t, world, tools)
-	defer func() { // These come last, so that they stand after the output of rapid.
+	steps := []func(rapid.TB) failure{
+		c.tryUnclaimed, c.overtake, c.screenPairs, c.tryPairs, c.trySequences, c.tryCrowds,
+	}
+	for _, step := range steps {
+		f := step(t)
+		if f.found() {
+			c.reportUntested(t)
+			t.Fatalf("%s", f.report)
+		}
+	}
+	if world.HintWideClaims {
+		c.hintWideClaims(t)
+	}
+	defer func() { // rapid ends a test that has failed, and the report should follow its output.
 		t.Helper()
 		c.reportUntested(t)
 		if c.failed.found() {
 			t.Errorf("%s", c.failed.report)
 		}
 	}()
-	steps := []func(rapid.TB) failure{
-		c.tryUnclaimed, c.overtake, c.screenPairs, c.tryPairs, c.trySequences, c.tryCrowds,
-	}
-	for _, step := range steps {
-		c.failed = step(t)
-		if c.failed.found() {
-			t.FailNow()
-		}
-	}
-	if world.HintWideClaims {
-		c.hintWideClaims(t)
-	}
 	rapid.Check(t, func(t *rapid.T) {
 		f := c.tryRandomMessage(t)
 		if f.found() {
