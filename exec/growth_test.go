@@ -1,0 +1,74 @@
+package exec_test
+
+import (
+	"fmt"
+	"runtime"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
+)
+
+// assertKeepsNoMemory fails if the heap has grown by more than a few bytes for each of many calls.
+func assertKeepsNoMemory(t *testing.T, calls func(n int)) {
+	t.Helper()
+	heap := func() int {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return int(m.HeapAlloc)
+	}
+	const n = 6000
+	before := heap()
+	calls(n)
+	assert.Less(t, (heap()-before)/n, 40, "bytes a call")
+	runtime.KeepAlive(calls)
+}
+
+func TestAnOpenLaneForgetsItsCalls(t *testing.T) {
+	for _, admission := range []func() plan.Admission{plan.NewWaves, plan.NewRolling, plan.NewFirstFit} {
+		synctest.Test(t, func(t *testing.T) {
+			l := submit(t, t.Context(), nil, exec.Admit(admission))
+			assertKeepsNoMemory(t, func(n int) {
+				for i := range n / 3 {
+					same := work{class: plan.Writes("a"), body: takes(0)}
+					passing := work{class: plan.Writes(fmt.Sprint(i)), body: takes(0)}
+					_, err := l.Submit(&workJob{work: same}, &workJob{work: same}, &workJob{work: passing})
+					require.NoError(t, err)
+					time.Sleep(time.Second)
+				}
+			})
+			require.NoError(t, wait(l))
+		})
+	}
+}
+
+func TestAGateForgetsCallsBehindAHungOne(t *testing.T) {
+	g := newGate(t)
+	enter(t, reserve(g, plan.Writes("a")))
+	assertKeepsNoMemory(t, func(n int) {
+		for i := range n {
+			behind, passing := reserve(g, plan.Writes("a")), reserve(g, plan.Writes(fmt.Sprint(i)))
+			enter(t, passing)
+			passing.Leave()
+			behind.Skip()
+		}
+	})
+}
+
+func TestE18IdleTenantsCostNoMemory(t *testing.T) {
+	domain := exec.In(exec.NewDomain())
+	assertKeepsNoMemory(t, func(n int) {
+		for i := range n {
+			p := reserve(newGate(t, domain, byTenant), plan.Writes("a"))
+			_, err := p.Enter(as(t.Context(), fmt.Sprint(i)))
+			require.NoError(t, err)
+			defer p.Leave() // all of them are busy at once
+		}
+	})
+}

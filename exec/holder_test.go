@@ -1,0 +1,107 @@
+package exec_test
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/semaphore"
+
+	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
+)
+
+// A fragile domain loses all leases when lost is closed.
+type fragile struct {
+	exec.Lease
+	lost chan struct{}
+}
+
+func (f fragile) Lost() <-chan struct{} { return f.lost }
+
+func (f fragile) Enqueue(r exec.Request) (exec.Lease, error) {
+	lease, err := exec.NewDomain().Enqueue(r)
+	return fragile{lease, f.lost}, err
+}
+
+// The bubble fails if the watcher of the first lease lives on.
+func TestNoBodyGoesOnWithALostLease(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		kept, lost := fragile{lost: make(chan struct{})}, fragile{lost: make(chan struct{})}
+		assert.NoError(t, w.one(context.Background(), work{body: takes(0)}, exec.In(kept)))
+		loses := work{body: func(ctx context.Context) error {
+			close(lost.lost)
+			assert.ErrorIs(t, exec.CheckClaims(ctx, plan.Writes("a")), exec.ErrLeaseLost)
+			return sleep(ctx, time.Hour)
+		}}
+		assert.ErrorIs(t, w.one(t.Context(), loses, exec.In(lost)), exec.ErrLeaseLost)
+		assert.ErrorIs(t, w.one(t.Context(), work{}, exec.In(lost)), exec.ErrLeaseLost)
+	})
+}
+
+func TestACancelledWaitForASharedPermitFreesTheOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shared := semaphore.NewWeighted(1)
+		g := newGate(t, exec.Limit(1), exec.Shared(shared), exec.Group(semaphore.NewWeighted(1), "edit"))
+		require.True(t, shared.TryAcquire(1))
+		assert.ErrorIs(t, entersSoon(t, reserve(g, plan.Free())), context.DeadlineExceeded)
+		shared.Release(1)
+		assert.NoError(t, entersSoon(t, reserve(g, plan.Free())))
+	})
+}
+
+func TestE15AWriteBelowATreeOutdatesItsReader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, class := newGate(t), plan.ReadsTree("d")
+		first, link := reserve(g, plan.Writes("a")), reserve(g, plan.Writes("d/link"))
+		g.Reserve("search", func() plan.Call { return class })
+		last := reserve(g, plan.Writes("target"))
+		enter(t, first)
+		first.Leave()
+		enter(t, reserve(g, plan.Free())) // from here on, the gate tracks single claims
+		enter(t, link)
+		class = plan.Join(class, plan.Reads("target"))
+		link.Leave()
+		assert.ErrorIs(t, entersSoon(t, last), context.DeadlineExceeded)
+	})
+}
+
+// While call 0 is committed for an hour, call 1 returns, or gets what it has waited for.
+func TestE19ABusyLaneHoldsNothing(t *testing.T) {
+	for _, waits := range []bool{false, true} {
+		for _, what := range []string{"claim", "group", "shared"} {
+			synctest.Test(t, func(t *testing.T) {
+				option := map[string]exec.Option{
+					"claim":  exec.In(exec.NewDomain()),
+					"group":  exec.Group(semaphore.NewWeighted(1), "edit"),
+					"shared": exec.Shared(semaphore.NewWeighted(1)),
+				}[what]
+				var g gauge
+				edit := work{tool: "edit", class: plan.Writes("a"), body: g.count(takes(time.Second))}
+				if waits {
+					go inLane(t.Context(), []work{edit}, option)
+					synctest.Wait()
+				}
+				j := newJournal()
+				jobs := j.jobs(plan.Free(), edit.class)
+				jobs[0].takes, jobs[0].commit = time.Millisecond, takes(time.Hour)
+				jobs[1].tool = edit.tool
+				jobs[1].run = func(ctx context.Context) exec.Outcome { return exec.Outcome{Err: edit.body(ctx)} }
+				busy := submit(t, t.Context(), jobs, option)
+
+				// The second of these still runs when the busy lane goes on.
+				for _, at := range []time.Duration{time.Minute, time.Hour - time.Millisecond} {
+					time.Sleep(time.Until(j.start.Add(at)))
+					assert.NoError(t, way(inLane).one(t.Context(), edit, option))
+					assert.Equal(t, at+time.Second, time.Since(j.start), what)
+				}
+				require.NoError(t, wait(busy))
+				assert.NoError(t, j.outcome(1))
+				assert.Equal(t, 1, g.peak, what)
+			})
+		}
+	}
+}

@@ -1,0 +1,141 @@
+package exec_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/semaphore"
+
+	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
+)
+
+// A shop knows the customer of each order. A query takes a second.
+type shop struct {
+	owners  sync.Map
+	queries atomic.Int32
+}
+
+func (s *shop) cancel(order string, body func(context.Context) error) work {
+	return work{tool: "cancel", body: body, lookup: func(ctx context.Context) (plan.Call, error) {
+		s.queries.Add(1)
+		owner, ok := s.owners.Load(order)
+		if err := sleep(ctx, time.Second); err != nil {
+			return plan.Call{}, err
+		}
+		if !ok {
+			return plan.Call{}, errTest
+		}
+		return plan.Writes(order, owner.(string)), nil
+	}}
+}
+
+// assign gives an order to a customer after a while.
+func (s *shop) assign(order, owner string, class plan.Call, after time.Duration) work {
+	return work{class: class, body: func(context.Context) error {
+		time.Sleep(after)
+		s.owners.Store(order, owner)
+		return nil
+	}}
+}
+
+func TestE20LookupsAreNotMultiplied(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		for _, c := range []struct {
+			customers, queries int
+			opts               []exec.Option
+			took               time.Duration
+		}{
+			{8, 8, nil, 2 * time.Second},
+			{8, 16, []exec.Option{exec.In(exec.NewDomain())}, 3 * time.Second},
+			{1, 15, nil, 16 * time.Second},
+		} {
+			var s shop
+			var message []work
+			for i := range 8 {
+				s.owners.Store(fmt.Sprint(i), fmt.Sprint("customer", i%c.customers))
+				message = append(message, s.cancel(fmt.Sprint(i), takes(time.Second)))
+			}
+			start := time.Now()
+			require.NoError(t, errors.Join(w(t.Context(), message, c.opts...)...))
+			assert.EqualValues(t, c.queries, s.queries.Load())
+			assert.Equal(t, c.took, time.Since(start))
+		}
+	})
+}
+
+// The order changes its customer, or is made, during or after the first look-up.
+func TestE15NoCallPassesAnOutdatedLookup(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		for _, after := range []time.Duration{time.Millisecond, time.Minute} {
+			for _, exists := range []bool{true, false} {
+				var s shop
+				change := s.assign("order", "new", plan.Writes("order"), after)
+				if exists {
+					s.owners.Store("order", "old")
+					change.class = plan.Call{}
+				}
+				var cancelled atomic.Bool
+				errs := w(t.Context(), []work{
+					change,
+					{class: plan.Reads("order"), body: takes(time.Hour)},
+					s.cancel("order", func(context.Context) error {
+						cancelled.Store(true)
+						return nil
+					}),
+					{class: plan.Reads("new"), body: func(context.Context) error {
+						assert.True(t, cancelled.Load())
+						return nil
+					}},
+				})
+				assert.NoError(t, errors.Join(errs...))
+			}
+		}
+	})
+}
+
+func TestE20NoCallRunsWithALookupThatAnotherSessionHasOutdated(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		var s shop
+		domain := exec.In(exec.NewDomain())
+		s.owners.Store("order", "old")
+		go w.one(t.Context(), s.assign("order", "new", plan.Writes("order"), time.Millisecond), domain)
+		err := w.one(t.Context(), s.cancel("order", needs(plan.Writes("new"))), domain)
+		if err != nil { // a lane refuses the call, and a gate takes the new claims
+			assert.ErrorIs(t, err, exec.ErrChanged)
+		}
+	})
+}
+
+func TestE20ALookupDelaysNoOtherSession(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		var s shop
+		var sessions sync.WaitGroup
+		opts := []exec.Option{exec.In(exec.NewDomain()), exec.Shared(semaphore.NewWeighted(2))}
+		s.owners.Store("order", "customer")
+		short, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+		defer cancel()
+		panics := work{lookup: func(context.Context) (plan.Call, error) { panic(errTest) }}
+		sessions.Go(func() {
+			assert.NoError(t, w.one(t.Context(), work{class: plan.Free(), body: takes(time.Hour)}, opts...))
+		})
+		sessions.Go(func() { assert.NoError(t, w.one(t.Context(), s.cancel("order", takes(0)), opts...)) })
+		sessions.Go(func() { assert.ErrorIs(t, w.one(t.Context(), s.cancel("missing", nil), opts...), errTest) })
+		sessions.Go(func() { assert.ErrorIs(t, w.one(t.Context(), panics, opts...), errTest) })
+		sessions.Go(func() { assert.ErrorIs(t, w.one(short, s.cancel("order", nil), opts...), context.DeadlineExceeded) })
+		for range 10 {
+			time.Sleep(300 * time.Millisecond)
+			start := time.Now()
+			assert.NoError(t, w.one(t.Context(), work{class: plan.Reads("other"), body: takes(0)}, opts...))
+			assert.Zero(t, time.Since(start))
+		}
+		sessions.Wait()
+	})
+}

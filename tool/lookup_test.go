@@ -1,0 +1,58 @@
+package tool_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool"
+)
+
+func TestT13ACallWhoseLookupFailsDoesNotRun(t *testing.T) {
+	for failing, want := range []string{"done", "the database is down", "the database is down", "done"} {
+		queries := 0
+		tools := newSet(t, newTool(t, tool.Spec[none, string]{Name: "cancel",
+			ClassifyContext: func(ctx context.Context, _ none) (plan.Call, error) {
+				queries++
+				if queries == failing {
+					return plan.Free(), errors.New("the database is down")
+				}
+				return plan.Writes(ctx.Value(userKey{}).(string)), nil
+			},
+			Run: func(ctx context.Context, _ none) (string, error) {
+				return "done", exec.CheckClaims(ctx, plan.Writes("customer"))
+			}}))
+		ctx := context.WithValue(t.Context(), userKey{}, "customer")
+		message := []tool.Call{{Name: "cancel"}, {Name: "cancel", Arguments: "["}, {Name: "cancel", CutOff: true}}
+		results, err := tool.Run(ctx, tools, message, exec.In(exec.NewDomain()))
+		require.NoError(t, err)
+		assert.Contains(t, results[0].Text(), want)
+		assert.Equal(t, want == "done", results[0].Code.MayHaveRun())
+		assert.Equal(t, []tool.Code{tool.InvalidArguments, tool.CutOff}, codes(results[1:]))
+		assert.LessOrEqual(t, queries, 2)
+
+		queries = 10
+		classes, _ := new(tool.Pipeline).ClassifyContext(ctx, tools, message[:1])
+		assert.Equal(t, []plan.Call{plan.Writes("customer")}, classes)
+	}
+}
+
+func TestTimeoutEndsALookup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hangs := newTool(t, tool.Spec[none, string]{Name: "hangs", Timeout: time.Second,
+			ClassifyContext: func(ctx context.Context, _ none) (plan.Call, error) {
+				<-ctx.Done()
+				return plan.Call{}, ctx.Err()
+			},
+			Run: func(ctx context.Context, _ none) (string, error) { return done(ctx) }})
+		results := run(t, new(tool.Pipeline), newSet(t, hangs, free(t, "other", done)), calls("hangs", "other")...)
+		assert.Equal(t, []tool.Code{tool.NotRun, ""}, codes(results))
+	})
+}

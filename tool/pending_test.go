@@ -1,0 +1,236 @@
+package tool_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
+	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool"
+)
+
+func later(context.Context, tool.Question) (tool.Answer, error) {
+	return tool.Answer{}, tool.ErrPending
+}
+
+func take(context.Context, []tool.Result) error { return nil }
+
+// postponing returns a pipeline for acts, whose answers all come later.
+func postponing() *tool.Pipeline { return &tool.Pipeline{Policy: careful(nil).Policy, Approve: later} }
+
+// stored returns the results as another process would read them.
+func stored(t require.TestingT, results []tool.Result) (read []tool.Result) {
+	data, err := json.Marshal(results)
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(data, &read))
+	return read
+}
+
+// historyTool runs acts. The result of each names the calls that have written its keys before.
+func historyTool(t require.TestingT) *tool.Tool {
+	var mu sync.Mutex
+	writers := map[rune][]int{}
+	return newTool(t, tool.Spec[act, [][]int]{Name: "act", Classify: act.class,
+		Run: func(ctx context.Context, a act) (seen [][]int, err error) {
+			time.Sleep(a.Takes)
+			if a.Fails {
+				return nil, errors.New("failed")
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			for _, key := range a.Reads + a.Writes {
+				seen = append(seen, slices.Clone(writers[key]))
+			}
+			for _, key := range a.Writes {
+				writers[key] = append(writers[key], tool.InvocationOf(ctx).Index)
+			}
+			return seen, nil
+		}})
+}
+
+func TestT12ARestartAtEveryQuestionGivesTheSerialResults(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		all := rapid.SliceOfN(anyAct, 3, 10).Draw(t, "message")
+		skip := rapid.Bool().Draw(t, "skip")
+		when := tool.AskWhen(rapid.IntRange(0, 2).Draw(t, "when"))
+		admission := rapid.SampledFrom([]func() plan.Admission{plan.NewWaves, plan.NewKeyed, plan.NewSerial}).Draw(t, "admission")
+		message := acts(all...)
+		if typo := rapid.IntRange(0, 30).Draw(t, "typo"); typo > 0 && typo < len(message) {
+			message[typo].Name = "typo"
+		}
+		answerTo := func(reason string) tool.Answer {
+			// The effect of "always" depends on the order of the questions.
+			return tool.Answer{Allow: reason != "no", Session: reason == "always" && skip && when != tool.AskFirst}
+		}
+		pipeline := func(s *tool.Session) *tool.Pipeline {
+			p := postponing()
+			p.SkipDependents, p.AskWhen = skip, when
+			p.Session = func(context.Context) *tool.Session { return s }
+			return p
+		}
+		rapid.SyncTest(t, func(t *rapid.T) {
+			serial := pipeline(nil)
+			serial.Approve = func(_ context.Context, q tool.Question) (tool.Answer, error) { return answerTo(q.Reason), nil }
+			want, err := serial.Run(t.Context(), newSet(t, historyTool(t)), message, exec.Limit(1))
+			require.NoError(t, err)
+
+			tools, session := newSet(t, historyTool(t)), new(tool.Session)
+			opts := []exec.Option{exec.Admit(admission), exec.In(exec.NewDomain())}
+			results, err := pipeline(session).Run(t.Context(), tools, message, opts...)
+			answered := map[int]bool{}
+			for errors.Is(err, tool.ErrPending) {
+				var open []int
+				for i, r := range results {
+					if r.Pending != nil && r.Pending.Question != "" {
+						open = append(open, i)
+					}
+				}
+				i := rapid.SampledFrom(open).Draw(t, "answered")
+				require.False(t, answered[i], "asked twice")
+				answered[i] = true
+				answers := map[string]tool.Answer{results[i].Pending.Question: answerTo(results[i].Pending.Reason)}
+				r := tool.Resumption{Calls: message, Results: stored(t, results), Answers: answers, Take: take}
+				results, err = pipeline(session).Resume(t.Context(), tools, r, opts...)
+			}
+			require.NoError(t, err)
+			for i := range results {
+				// With answers that come at once, AskFirst also asks about calls that are then skipped.
+				if when == tool.AskFirst && want[i].Code == tool.ApprovalRejected && results[i].Code == tool.NotRun {
+					want[i] = results[i]
+				}
+			}
+			if skip && when == tool.AskFirst { // so a skipped call can name another cause
+				require.Equal(t, codes(want), codes(results))
+				return
+			}
+			require.Equal(t, texts(want), texts(results))
+		})
+	})
+}
+
+// paused runs a message whose first call is postponed, and returns it with an answer.
+func paused(t *testing.T, tools tool.Tools, a tool.Answer) tool.Resumption {
+	message := acts(act{Writes: "a", Answer: "yes"}, act{Reads: "a"}, act{Writes: "b"})
+	results, err := postponing().Run(t.Context(), tools, message)
+	require.ErrorIs(t, err, tool.ErrPending)
+	require.Equal(t, []tool.Code{tool.Pending, tool.Pending, ""}, codes(results))
+	answers := map[string]tool.Answer{results[0].Pending.Question: a}
+	return tool.Resumption{Calls: message, Results: stored(t, results), Answers: answers, Take: take}
+}
+
+func TestT12ThePolicyDecidesAgainFirst(t *testing.T) {
+	tools := newSet(t, actTool(t))
+	for _, c := range []struct {
+		allow   bool
+		verdict tool.Verdict
+		want    tool.Code
+	}{
+		{true, tool.Verdict{Action: tool.Ask}, ""},
+		{true, tool.Verdict{Action: tool.Deny}, tool.Denied},
+		{true, tool.Verdict{Action: tool.Ask, Scope: "another"}, tool.Pending},
+		{false, tool.Verdict{Action: tool.Allow}, tool.ApprovalRejected},
+	} {
+		p := postponing()
+		p.Policy = func(context.Context, *tool.Invocation) (tool.Verdict, error) { return c.verdict, nil }
+		results, _ := p.Resume(t.Context(), tools, paused(t, tools, tool.Answer{Allow: c.allow}))
+		assert.Equal(t, c.want, results[0].Code)
+	}
+}
+
+func TestT12AnAnswerCountsOnlyForWhatWasShown(t *testing.T) {
+	tools := newSet(t, actTool(t))
+	r := paused(t, tools, tool.Answer{Allow: true})
+	r.Calls[0] = acts(act{Writes: "ac", Answer: "yes"})[0]
+	results, err := postponing().Resume(t.Context(), tools, r)
+	require.ErrorIs(t, err, tool.ErrPending)
+	assert.NotContains(t, r.Answers, results[0].Pending.Question)
+
+	equal := paused(t, tools, tool.Answer{})
+	equal.Answers = r.Answers
+	_, err = postponing().Resume(t.Context(), tools, equal)
+	assert.ErrorIs(t, err, tool.ErrNoQuestion)
+}
+
+func TestAnOpenQuestionIsNotAskedAgain(t *testing.T) {
+	tools := newSet(t, actTool(t))
+	r := paused(t, tools, tool.Answer{})
+	r.Answers = nil
+	var asked []int
+	results, err := careful(&asked).Resume(t.Context(), tools, r)
+	require.ErrorIs(t, err, tool.ErrPending)
+	assert.Equal(t, r.Results, results)
+	assert.Empty(t, asked)
+}
+
+func TestT12TwoReplicasRunTheCallsOnce(t *testing.T) {
+	tools := newSet(t, actTool(t))
+	r := paused(t, tools, tool.Answer{Allow: true})
+	var takers, started, succeeded atomic.Int32
+	r.Take = func(_ context.Context, interrupted []tool.Result) error {
+		assert.Equal(t, []tool.Code{tool.Interrupted, tool.Interrupted, ""}, codes(interrupted))
+		if takers.Add(1) > 1 {
+			return errors.New("taken")
+		}
+		return nil
+	}
+	var replicas sync.WaitGroup
+	for range 2 {
+		p := postponing()
+		p.Observe = func(_ context.Context, e tool.Event) error {
+			assert.NotEqual(t, 2, e.Call.Index, "it had finished")
+			if e.Stage == tool.Started {
+				started.Add(1)
+			}
+			return nil
+		}
+		replicas.Go(func() {
+			_, err := p.Resume(t.Context(), tools, r, exec.Limit(1))
+			if err == nil {
+				succeeded.Add(1)
+			}
+		})
+	}
+	replicas.Wait()
+	assert.EqualValues(t, 2, started.Load())
+	assert.EqualValues(t, 1, succeeded.Load())
+}
+
+func TestABadResumptionTakesNothing(t *testing.T) {
+	tools := newSet(t, actTool(t))
+	for want, spoil := range map[string]func(*tool.Resumption){
+		"Take is missing":        func(r *tool.Resumption) { r.Take = nil },
+		"3 calls have 2 results": func(r *tool.Resumption) { r.Results = r.Results[:2] },
+		"Pending is missing":     func(r *tool.Resumption) { r.Results[1].Pending = nil },
+		"unexpected end":         func(r *tool.Resumption) { r.Results[1].Pending.State = []byte("{") },
+		"call 4 of 3":            func(r *tool.Resumption) { r.Results[1].Pending.State = []byte(`{"precedents":[{"call":3}]}`) },
+		"no such question":       func(r *tool.Resumption) { r.Answers[""] = tool.Answer{Allow: true} },
+	} {
+		r := paused(t, tools, tool.Answer{Allow: true})
+		r.Take = func(context.Context, []tool.Result) error { return errors.New("taken") }
+		spoil(&r)
+		results, err := postponing().Resume(t.Context(), tools, r)
+		assert.ErrorContains(t, err, want)
+		assert.Nil(t, results)
+	}
+}
+
+func TestAnInnerCallCannotBePostponed(t *testing.T) {
+	tools := newSet(t, actTool(t))
+	outer := free(t, "outer", func(ctx context.Context) (string, error) {
+		results, err := tool.Run(ctx, tools, acts(act{Answer: "yes"}))
+		assert.Equal(t, tool.ApprovalUnavailable, results[0].Code)
+		return results[0].Text(), err
+	})
+	results := run(t, postponing(), newSet(t, outer), call("outer", ""))
+	assert.Contains(t, results[0].Text(), "cannot wait for a later answer")
+}
