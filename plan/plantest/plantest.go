@@ -20,7 +20,8 @@ import (
 	"github.com/keywave-go/keywave/plan"
 )
 
-// Test checks that an Admission keeps the contracts A1, A2, A4, A5, A7, A8 and A9 of package plan. It calls open for each
+// Test checks that an Admission keeps the contracts A1, A2, A4, A5, A7, A8 and A9, which are
+// listed in .github/CONTRACTS.md of this module. It calls open for each
 // history.
 func Test(t *testing.T, open func() plan.Admission, opts ...Option) {
 	t.Helper()
