@@ -13,7 +13,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -66,7 +65,7 @@ func TestHostIsKilled(t *testing.T) {
 	require.Error(t, cmd.Wait())
 	require.Eventually(t, func() bool {
 		for _, w := range workers {
-			if syscall.Kill(w, 0) == nil {
+			if _, err := os.Stat("/proc/" + strconv.Itoa(w)); err == nil {
 				return false
 			}
 		}
@@ -85,12 +84,12 @@ func runUntilKilled() {
 // A worker that does not react any more is killed, and the program has timed out.
 func TestStoppedWorker(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("it finds the worker in /proc")
+		t.Skip("this system lacks /proc")
 	}
 	o, err := js.New().Run(t.Context(), "await tools.stop(); return 1", codemode.Bindings{Tools: []string{"stop"},
 		Call: func(_ string, _ json.RawMessage, settle func(json.RawMessage, string)) {
 			for _, w := range children(t, os.Getpid()) {
-				require.NoError(t, syscall.Kill(w, syscall.SIGSTOP))
+				require.NoError(t, exec.Command("sh", "-c", "kill -STOP "+strconv.Itoa(w)).Run())
 			}
 			settle(json.RawMessage("1"), "")
 		}}, codemode.Limits{Wall: time.Second})

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -140,7 +141,9 @@ func TestStateDirectory(t *testing.T) {
 	dir := t.TempDir()
 	d := open(t, dir)
 	enqueue(t, d, plan.Writes("a"))
-	require.NoError(t, os.RemoveAll(dir))
+	if runtime.GOOS != "windows" { // it removes no open files
+		require.NoError(t, os.RemoveAll(dir))
+	}
 	assert.False(t, waits(enqueue(t, d, plan.Writes("b"))), "it is created again")
 	assert.True(t, waits(enqueue(t, d, plan.Writes("a"))))
 

@@ -19,6 +19,7 @@ import (
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 )
 
 // admissions are those that give the results of running the calls one by one.
@@ -124,6 +125,7 @@ func TestCase_lost_update_5(t *testing.T) {
 }
 
 func TestCase_path_alias_1(t *testing.T) {
+	ostest.NeedSymlinks(t)
 	for _, name := range []string{"new.txt", "not/yet/there/new.txt"} {
 		w := newWorld(t, "target/", "alias -> target")
 		c := []tool.Call{call("write", "path", "target/"+name, "content", "first"), call("edit", "path", "alias/"+name, "old", "first", "new", "second")}
@@ -231,6 +233,7 @@ func TestCase_ordering_2(t *testing.T) {
 
 // If the directory is replaced, the tools stay with the one that was opened.
 func TestReplacedRoot(t *testing.T) {
+	ostest.NeedUnix(t, "moving an open directory")
 	w := newWorld(t, "p/a = old a", "p/b = old b")
 	agent := open(t, w.dir+"/p")
 	defer agent.root.Close()

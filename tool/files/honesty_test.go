@@ -16,6 +16,7 @@ import (
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 )
 
 // The tests of this file check the claims: in every order that an admission allows, the results and the files are those
@@ -161,6 +162,7 @@ func TestLinksReplacedByDirectories(t *testing.T) {
 
 // What another process changes after a call has started does not lead its body to another place.
 func TestABodyWorksAtWhatItsCallHasClaimed(t *testing.T) {
+	ostest.NeedSymlinks(t)
 	calls := []tool.Call{
 		call("read", "path", "l/x"), call("list", "path", "l"),
 		call("grep", "path", "l", "pattern", "."), call("glob", "path", "l", "pattern", "*"),
@@ -221,6 +223,7 @@ func TestABodyWorksAtWhatItsCallHasClaimed(t *testing.T) {
 
 // The path of a call is followed when the call is planned and when it starts, and not again by its body.
 func TestPathsAreFollowedTwice(t *testing.T) {
+	ostest.NeedSymlinks(t)
 	w := newWorld(t, "l -> a", "a = A")
 	files := &workspace{root: w.root}
 	n := 0
@@ -233,6 +236,7 @@ func TestPathsAreFollowedTwice(t *testing.T) {
 
 // The comparison finds a tool whose claims are wrong.
 func TestDishonestClaimsAreFound(t *testing.T) {
+	ostest.NeedSymlinks(t)
 	base := t.TempDir()
 	for name, tt := range map[string]struct {
 		dishonest func(*workspace) (*tool.Tool, error)
@@ -283,6 +287,7 @@ func TestDishonestClaimsAreFound(t *testing.T) {
 
 // A call that moves a link, or a directory that can contain one, runs alone. Later calls see what the link means then.
 func TestMovingALinkIsExclusive(t *testing.T) {
+	ostest.NeedSymlinks(t)
 	w := newWorld(t, start...)
 	for from, exclusive := range map[string]bool{"l": true, "dangling": true, ".": true, "d": true, "a": false, "missing": false} {
 		assert.Equal(t, exclusive, w.classify(call("move", "from", from, "to", "to"))[0].Exclusive(), from)

@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 )
 
 // newRepository is newWorld with a git repository, whose user ignores *.mine.
@@ -19,6 +21,7 @@ func newRepository(t *testing.T, entries ...string) *world {
 	t.Setenv("XDG_CONFIG_HOME", settings)
 	t.Setenv("GIT_CONFIG_GLOBAL", filepath.Join(settings, "config"))
 	t.Setenv("GIT_CONFIG_NOSYSTEM", "1")
+	ostest.NeedPrograms(t, "git")
 	w := newWorld(t, entries...)
 	w.git("", "init", "-q")
 	w.git("", "config", "core.ignoreCase", "false")

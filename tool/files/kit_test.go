@@ -17,6 +17,7 @@ import (
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 	"github.com/keywave-go/keywave/tool/keys"
 )
 
@@ -67,6 +68,7 @@ func fill(t require.TestingT, dir string, entries ...string) {
 		name, target, isLink := strings.Cut(name, " -> ")
 		path := filepath.Join(dir, name)
 		switch {
+		case isLink && !ostest.HasSymlinks(): // a test that uses it checks this too
 		case isLink:
 			require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
 			require.NoError(t, os.Symlink(target, path))
@@ -114,6 +116,11 @@ func call(name string, args ...any) tool.Call {
 func (w *world) run(calls []tool.Call, opts ...exec.Option) []tool.Result {
 	results, err := tool.Run(context.Background(), w.tools, calls, opts...)
 	require.NoError(w.t, err)
+	for _, r := range results {
+		if r.IsError {
+			r.Content[0].Text = ostest.InUnixWords(r.Content[0].Text)
+		}
+	}
 	return results
 }
 

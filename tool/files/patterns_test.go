@@ -11,6 +11,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 )
 
 func (w *world) grepped(args ...any) (paths []string) {
@@ -25,6 +27,9 @@ func TestAGlobTakesEverySpellingOfAPath(t *testing.T) {
 	for _, glob := range []string{
 		"./old/*.txt", "old//*.txt", "new/../old/*.txt", w.dir + "/old/*.txt", "l/*.txt", "./o*/./a.txt", "./old/a.txt",
 	} {
+		if glob == "l/*.txt" && !ostest.HasSymlinks() {
+			continue
+		}
 		assert.Equal(t, []string{"old/a.txt"}, ok[globValue](w, "glob", "pattern", glob).Paths, glob)
 		assert.Equal(t, []string{"old/a.txt"}, w.grepped("glob", glob), glob)
 		assert.Len(t, w.waves(call("write", "path", "old/z", "content", ""), call("glob", "pattern", glob)), 2, glob)

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -16,10 +17,11 @@ import (
 
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 )
 
 func TestRead(t *testing.T) {
-	w := newWorld(t, "s = 1\n2\n3\n4", "empty = ", "d/", "nul = a\x00b", "wide = "+strings.Repeat("é", 40_000)+"\n")
+	w := newWorld(t, "s = 1\n2\n3\n4", "empty = ", "d/", "zero = a\x00b", "wide = "+strings.Repeat("é", 40_000)+"\n")
 	version := versionOf([]byte("1\n2\n3\n4"))
 	assert.Equal(t, readValue{Path: "s", Size: 7, Version: version, Lines: 4, From: 1, To: 4, Text: "1\n2\n3\n4"}, ok[readValue](w, "read", "path", "s"))
 	assert.Equal(t, "s: 7 bytes, version "+version+", lines 2-3 of 4; continue with offset 4\n2\n3\n", w.do("read", "path", "s", "offset", 2, "limit", 2).Text())
@@ -29,8 +31,8 @@ func TestRead(t *testing.T) {
 	assert.Equal(t, strings.Repeat("é", maxLine/2)+" [cut]\n", wide.Text)
 	assert.True(t, wide.Cut)
 	for path, want := range map[string]string{
-		"missing": "missing: no such file or directory", "d": "d: it is a directory", "s/below": "s/below: not a directory",
-		"nul": "nul: it is not text",
+		"missing": "missing: no such file or directory", "d": "d: it is a directory", "s/below": "s/below: " + ostest.NotADirectory,
+		"zero": "zero: it is not text",
 	} {
 		assert.Equal(t, want, w.fails("read", "path", path))
 	}
@@ -73,18 +75,27 @@ func TestWrite(t *testing.T) {
 	assert.Equal(t, writeValue{Path: "a", Size: 3, Version: versionOf([]byte("new"))}, ok[writeValue](w, "write", "path", "a", "content", "new"))
 	assert.Equal(t, writeValue{Path: "x/y/z", Version: versionOf(nil), Created: true}, ok[writeValue](w, "write", "path", "x/y/z", "content", ""))
 	ok[writeValue](w, "write", "path", "exec", "content", "#!/bin/sh")
-	assert.Equal(t, os.FileMode(0o754), mode("exec"))
-	ok[writeValue](w, "write", "path", "l", "content", "through the link")
-	assert.Equal(t, "through the link", w.text("a"))
-	assert.Equal(t, os.ModeSymlink, mode("l").Type())
-	assert.Equal(t, "new/deep", ok[writeValue](w, "write", "path", "dangling", "content", "x").Path)
+	if runtime.GOOS != "windows" {
+		assert.Equal(t, os.FileMode(0o754), mode("exec"))
+	}
+	if ostest.HasSymlinks() {
+		ok[writeValue](w, "write", "path", "l", "content", "through the link")
+		assert.Equal(t, "through the link", w.text("a"))
+		assert.Equal(t, os.ModeSymlink, mode("l").Type())
+		assert.Equal(t, "new/deep", ok[writeValue](w, "write", "path", "dangling", "content", "x").Path)
+	}
 
 	before := digest(t, w.dir)
 	for path, want := range map[string]string{
-		"d": "d: it is a directory", ".": ".: it is a directory", "ro": "ro: it is read-only", "a/b": "a/b: not a directory", "a/b/c": "a/b/c: not a directory",
-		strings.Repeat("n", 300): "file name too long", "a\x00": "want a path", "": "want a path",
+		"d": "d: it is a directory", ".": ".: it is a directory", "ro": "ro: it is read-only",
+		"a/b": "a/b: " + ostest.NotADirectory, "a/b/c": "a/b/c: " + ostest.NotADirectory,
+		"a\x00": "want a path", "": "want a path",
 	} {
 		assert.Contains(t, w.fails("write", "path", path, "content", ""), want)
+	}
+	tooLong := w.fails("write", "path", strings.Repeat("n", 300), "content", "")
+	if runtime.GOOS != "windows" {
+		assert.Contains(t, tooLong, "file name too long")
 	}
 	assert.Equal(t, before, digest(t, w.dir), "no temporary files, no directories")
 }
@@ -159,6 +170,7 @@ func TestDocListsTheArguments(t *testing.T) {
 }
 
 func TestList(t *testing.T) {
+	ostest.NeedUnix(t, "line breaks in the names of files")
 	w := newWorld(t, "b = 12345", "d/x = 1", "l -> d", "line\nbreak = ", "\xff/in = ", "empty/", "links/in -> ../d/x", "links/out -> ../../secret", "links/odd -> x/../../../secret")
 	fill(t, w.dir, "abs -> "+w.dir)
 	assert.Equal(t, ".: 8 names\nabs (link)\nb  5 bytes\nd/\nempty/\nl -> d\n\"line\\nbreak\"  0 bytes\nlinks/\n\"\\xff\"/", w.do("list").Text())
@@ -183,7 +195,9 @@ func TestGrep(t *testing.T) {
 		"long:1:[from column 1805] " + strings.Repeat("é", 98) + " func"}, lines("pattern", "func"))
 	assert.Equal(t, []string{"a.go:1:func A", "a.go:2:func b"}, lines("pattern", "func .$", "glob", "*.go"))
 	assert.Equal(t, []string{"d/b.go:1:FUNC"}, lines("pattern", "func", "ignore_case", true, "glob", "d/*.go"))
-	assert.Equal(t, []string{"d/c.txt:1:func c"}, lines("pattern", " c$", "path", "l"))
+	if ostest.HasSymlinks() {
+		assert.Equal(t, []string{"d/c.txt:1:func c"}, lines("pattern", " c$", "path", "l"))
+	}
 	assert.Equal(t, []string{"ignored/x.go:1:func"}, lines("pattern", "func", "path", "ignored"), "an ignored directory can be searched by its name")
 	assert.Subset(t, lines("pattern", "func", "ignored", true), []string{"ignored/x.go:1:func", ".git/config:1:func"})
 	assert.Contains(t, w.do("grep", "pattern", "func").Text(), ".: 6 matching lines; skipped 1 ")
@@ -238,7 +252,9 @@ func TestGlob(t *testing.T) {
 	} {
 		assert.Equal(t, want, ok[globValue](w, "glob", "pattern", pattern).Paths, pattern)
 	}
-	assert.Equal(t, []string{"d/b.go", "d/e/"}, ok[globValue](w, "glob", "pattern", "*", "path", "l").Paths)
+	if ostest.HasSymlinks() {
+		assert.Equal(t, []string{"d/b.go", "d/e/"}, ok[globValue](w, "glob", "pattern", "*", "path", "l").Paths)
+	}
 	assert.Equal(t, []string{"x.log"}, ok[globValue](w, "glob", "pattern", "*.log", "ignored", true).Paths)
 	for _, pattern := range []string{"", "{", strings.Repeat("{a,b}", 11), strings.Repeat("{", 400) + strings.Repeat(",}", 400)} {
 		assert.Contains(t, w.fails("glob", "pattern", pattern), "pattern")
@@ -259,15 +275,18 @@ func TestMove(t *testing.T) {
 	assert.Equal(t, "A", w.text("b"))
 	assert.Contains(t, w.fails("move", "from", "b", "to", "d", "overwrite", true), "it is a directory")
 	assert.Contains(t, w.fails("move", "from", "d", "to", "b", "overwrite", true), "not a directory")
-	for _, to := range []string{"d/sub/d", "l/sub"} {
-		assert.Contains(t, w.fails("move", "from", "d", "to", to), "into itself")
+	assert.Contains(t, w.fails("move", "from", "d", "to", "d/sub/d"), "into itself")
+	if ostest.HasSymlinks() {
+		assert.Contains(t, w.fails("move", "from", "d", "to", "l/sub"), "into itself")
 	}
 	assert.Contains(t, w.fails("move", "from", ".", "to", "x"), "into itself")
 	assert.Contains(t, w.fails("move", "from", "missing", "to", "far/away"), "missing: no such file")
 	assert.False(t, w.exists("far"))
 	ok[treeValue](w, "move", "from", "d", "to", "d2")
-	ok[treeValue](w, "move", "from", "out", "to", "out2")
-	assert.True(t, w.exists("out2"), "the link itself")
+	if ostest.HasSymlinks() {
+		ok[treeValue](w, "move", "from", "out", "to", "out2")
+		assert.True(t, w.exists("out2"), "the link itself")
+	}
 
 	require.NoError(t, os.Link(filepath.Join(w.dir, "b"), filepath.Join(w.dir, "hard")))
 	ok[treeValue](w, "move", "from", "b", "to", "hard", "overwrite", true)
@@ -279,9 +298,11 @@ func TestRemoveAndMakeDirectory(t *testing.T) {
 	w := newWorld(t, "a = A", "d/x = X", "empty/", "l -> d", "out -> /etc")
 	assert.Equal(t, "a: removed", w.do("remove", "path", "a").Text())
 	assert.Equal(t, "a: no such file or directory", w.fails("remove", "path", "a"))
-	ok[treeValue](w, "remove", "path", "l", "recursive", true)
-	ok[treeValue](w, "remove", "path", "out")
-	assert.Equal(t, "X", w.text("d/x"), "the target of the link stays")
+	if ostest.HasSymlinks() {
+		ok[treeValue](w, "remove", "path", "l", "recursive", true)
+		ok[treeValue](w, "remove", "path", "out")
+		assert.Equal(t, "X", w.text("d/x"), "the target of the link stays")
+	}
 	ok[treeValue](w, "remove", "path", "empty")
 	assert.Equal(t, "d: directory not empty", w.fails("remove", "path", "d"))
 	ok[treeValue](w, "remove", "path", "d", "recursive", true)
@@ -292,7 +313,7 @@ func TestRemoveAndMakeDirectory(t *testing.T) {
 	}
 	fill(t, w.dir, "a = A")
 	assert.Equal(t, "a: file exists", w.fails("make_directory", "path", "a"))
-	assert.Equal(t, "a/b: not a directory", w.fails("make_directory", "path", "a/b"))
+	assert.Equal(t, "a/b: "+ostest.NotADirectory, w.fails("make_directory", "path", "a/b"))
 }
 
 // Whenever a call is cancelled, the file has its old content or the new one.

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 )
 
 // restart replaces the tools with those of a new workspace.
@@ -56,6 +57,7 @@ func TestRestoreFromAnEarlierRelease(t *testing.T) {
 }
 
 func TestPreview(t *testing.T) {
+	ostest.NeedSymlinks(t)
 	w := newWorld(t, "a = \uFEFFone\r\n", "b = two", "l -> a", "d/", "stale = 1", "bin = \x00")
 	ws := w.restart()
 	w.do("read", "path", "stale")
@@ -84,7 +86,8 @@ func TestPreview(t *testing.T) {
 		call("write", "path", "d", "content", "x"), call("write", "path", "../x", "content", "x"), call("remove", "path", "c"),
 	} {
 		_, err := preview(c)
-		assert.EqualError(t, err, w.run([]tool.Call{c})[0].Text())
+		require.Error(t, err)
+		assert.Equal(t, w.run([]tool.Call{c})[0].Text(), ostest.InUnixWords(err.Error()))
 	}
 	assert.Equal(t, before, digest(t, w.dir))
 }

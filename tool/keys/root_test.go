@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 )
 
 // tree returns the real path of a new directory with these entries: "d/" is a directory, "f" a file, "l -> t" a link.
@@ -33,6 +34,7 @@ func fill(t testing.TB, dir string, entries ...string) {
 		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
 		switch {
 		case link:
+			ostest.NeedSymlinks(t)
 			require.NoError(t, os.Symlink(target, path))
 		case strings.HasSuffix(name, "/"):
 			require.NoError(t, os.MkdirAll(path, 0o755))
@@ -59,6 +61,7 @@ func follow(t testing.TB, r *Root, path string) Path {
 }
 
 func TestFollow(t *testing.T) {
+	ostest.NeedUnix(t, "one root directory for all paths")
 	dir := tree(t, "a/b/f", "alias -> a", "a/up -> ../a/b", "dangling -> a/new/deep", "link -> gone/../other", "other -> a")
 	fill(t, dir, "abs -> "+dir+"/a/b", "far -> /", "out -> ../"+filepath.Base(dir)+"/a")
 	r := open(t, dir)
@@ -73,11 +76,18 @@ func TestFollow(t *testing.T) {
 	} {
 		p := follow(t, r, path)
 		assert.Equal(t, rel, p.Rel, path)
-		assert.Equal(t, strings.TrimSuffix("file"+dir+"/"+rel, "/."), p.Key, path)
+		names := strings.Split(strings.TrimSuffix("file"+dir+"/"+rel, "/."), "/")
+		for i, name := range names {
+			if r.ignoresCase {
+				names[i] = Fold(name)
+			}
+		}
+		assert.Equal(t, strings.Join(names, "/"), p.Key, path)
 	}
 }
 
 func TestPathsThatAreRefused(t *testing.T) {
+	ostest.NeedUnix(t, "one root directory for all paths")
 	outside := tree(t, "secret")
 	dir := tree(t, "a/f", "loop -> loop2", "loop2 -> a/../loop", "self -> self/x", "a/rel -> ../../outside", "far -> /", "chain -> out")
 	fill(t, dir, "out -> "+outside)
@@ -130,6 +140,7 @@ func TestCallsClaimTheLinksOnTheirWay(t *testing.T) {
 }
 
 func TestRootsAgree(t *testing.T) {
+	ostest.NeedUnix(t, "one root directory for all paths")
 	dir := tree(t, "a/b/f", "l -> a/b")
 	want := follow(t, open(t, dir), "a/b/f").Key
 	assert.Equal(t, want, follow(t, open(t, dir+"/a"), "b/f").Key)
@@ -141,6 +152,7 @@ func TestRootsAgree(t *testing.T) {
 
 // A root stays with its directory, as its files do.
 func TestReplacedRoot(t *testing.T) {
+	ostest.NeedUnix(t, "moving an open directory")
 	dir := tree(t, "p/a", "p/b")
 	r := open(t, dir+"/p")
 	require.NoError(t, os.Rename(dir+"/p", dir+"/moved"))

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 	"github.com/keywave-go/keywave/tool/keys"
 	"github.com/keywave-go/keywave/tool/rules"
 )
@@ -86,6 +87,7 @@ func TestRules(t *testing.T) {
 
 // Two edits of one file conflict, also if one of them goes through a link.
 func TestLinksAreFollowed(t *testing.T) {
+	ostest.NeedSymlinks(t)
 	dir := t.TempDir()
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "real"), 0o700))
 	require.NoError(t, os.Symlink("real", filepath.Join(dir, "link")))

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -61,7 +60,7 @@ func parseRules(verb string, commands []string) (rules [][]string, err error) {
 
 // parseRule returns the words of a rule, or nil if it is more than words.
 func parseRule(rule string) (words []string) {
-	home, _ := os.UserHomeDir()
+	home := bashHome()
 	for w, err := range syntax.NewParser().WordsSeq(strings.NewReader(rule)) {
 		if err != nil || !isQuoted(w) || !isLiteral(w) {
 			return nil

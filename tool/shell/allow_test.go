@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 	"github.com/keywave-go/keywave/tool/keys"
 )
 
@@ -76,6 +77,7 @@ func TestRulesThatAreMoreThanWordsAreRefused(t *testing.T) {
 }
 
 func TestARuleForAReadingProgramUnlocksOnlyTheOptionsThatItNames(t *testing.T) {
+	ostest.NeedSymlinks(t)
 	root := newRoot(t)
 	for _, tt := range []struct {
 		rule           string

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 	"github.com/keywave-go/keywave/tool/keys"
 )
 
@@ -25,6 +26,7 @@ func TestCommandsThatANewFileCouldMakeWriteRunAlone(t *testing.T) {
 }
 
 func TestReadsAboveASharedRootCoverIt(t *testing.T) {
+	ostest.NeedSymlinks(t)
 	top := newRoot(t)
 	require.NoError(t, top.Mkdir(".git", 0o755))
 	require.NoError(t, top.Mkdir("src/sub", 0o755))

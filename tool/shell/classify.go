@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 
@@ -91,7 +90,7 @@ func (a *analysis) parse() error {
 		a.allowed = nil
 	}
 	a.scope = scope{vars: map[string]string{}}
-	if home, err := os.UserHomeDir(); err == nil {
+	if home := bashHome(); home != "" {
 		a.vars["HOME"] = home
 	}
 	a.enter(a.root.Name())

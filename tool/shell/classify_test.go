@@ -3,6 +3,8 @@ package shell
 import (
 	"os"
 	"path/filepath"
+	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +17,7 @@ import (
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/files"
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 	"github.com/keywave-go/keywave/tool/keys"
 )
 
@@ -25,8 +28,10 @@ func newRoot(t testing.TB) *keys.Root {
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755))
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
 	}
-	require.NoError(t, os.Symlink("src", filepath.Join(dir, "link")))
-	require.NoError(t, os.Symlink("/etc/hosts", filepath.Join(dir, "out")))
+	if ostest.HasSymlinks() {
+		require.NoError(t, os.Symlink("src", filepath.Join(dir, "link")))
+		require.NoError(t, os.Symlink("/etc/hosts", filepath.Join(dir, "out")))
+	}
 	root, err := keys.OpenRoot(dir)
 	require.NoError(t, err)
 	t.Cleanup(func() { root.Close() })
@@ -109,12 +114,18 @@ var reads = []struct{ command, claims string }{
 	{"ls -lF src", "."},
 }
 
+// needsUnixFiles matches the commands that reach /etc, a link of newRoot, or a name with a colon.
+var needsUnixFiles = regexp.MustCompile(`^cat (link/|out|/etc)|^diff \. |HEAD:a`)
+
 func TestReads(t *testing.T) {
 	root := newRoot(t)
 	require.NoError(t, os.Mkdir(filepath.Join(root.Name(), ".git"), 0o755))
 	top, err := root.Follow(".")
 	require.NoError(t, err)
 	for _, tt := range reads {
+		if runtime.GOOS == "windows" && needsUnixFiles.MatchString(tt.command) {
+			continue
+		}
 		a, err := analyze(root, tt.command, nil)
 		if !assert.NoError(t, err, tt.command) {
 			continue
@@ -129,7 +140,7 @@ func TestReads(t *testing.T) {
 			if key == "" {
 				key = "."
 			}
-			key = strings.Replace(key, filepath.Dir(top.Key), "/PARENT", 1)
+			key = strings.Replace(key, filepath.ToSlash(filepath.Dir(top.Key)), "/PARENT", 1)
 			if key = strings.TrimPrefix(key, "file"); !slices.Contains(got, key) {
 				got = append(got, key)
 			}
@@ -211,17 +222,19 @@ func TestReasons(t *testing.T) {
 
 // A host can have entered the root over a link. Then bash must not believe its PWD.
 func TestWorkingDirectoryHasNoLinks(t *testing.T) {
+	ostest.NeedSymlinks(t)
 	root := newRoot(t)
 	link := filepath.Join(t.TempDir(), "link")
 	require.NoError(t, os.Symlink(root.Name(), link))
 	t.Setenv("PWD", link)
 	out, err := run(t.Context(), "bash", root.Name(), "cd ..; pwd", options{timeout: time.Minute})
 	require.NoError(t, err)
-	assert.Equal(t, filepath.Dir(root.Name())+"\n", out.Output)
+	assert.Equal(t, bashPath(filepath.Dir(root.Name()))+"\n", out.Output)
 }
 
 // An edit and a cat of one file keep their order. A cat of another file does not wait.
 func TestEditsAndReadsKeepTheirOrder(t *testing.T) {
+	ostest.NeedSymlinks(t)
 	root := newRoot(t)
 	tools, err := files.New(root)
 	require.NoError(t, err)

@@ -9,12 +9,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 	"github.com/keywave-go/keywave/tool/keys"
 )
 
 // newRepository returns a repository in which only the folder sub is free of the word SECRET. The
 // user's settings have it too.
 func newRepository(t *testing.T, script string) *keys.Root {
+	ostest.NeedPrograms(t, "git")
 	t.Setenv("GIT_CONFIG_GLOBAL", filepath.Join(t.TempDir(), "config"))
 	t.Setenv("GIT_CONFIG_NOSYSTEM", "1")
 	root := openRoot(t, t.TempDir())

@@ -239,7 +239,7 @@ func (a *analysis) readProject(path arg) error {
 	if err != nil {
 		return err
 	}
-	if real, err := filepath.EvalSymlinks(at); err == nil {
+	if real, err := links.Resolve(at); err == nil {
 		at = real
 	}
 	top, found := git.Top(at)

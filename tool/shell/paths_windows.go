@@ -1,8 +1,10 @@
 package shell
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -16,6 +18,12 @@ func bashPath(path string) string {
 		path = "/" + strings.ToLower(drive[:1]) + path[2:]
 	}
 	return strings.TrimSuffix(filepath.ToSlash(path), "/")
+}
+
+// bashHome returns what ~ means to the bash of Git.
+func bashHome() string {
+	homeOnDrive := os.Getenv("HOMEDRIVE") + os.Getenv("HOMEPATH")
+	return bashPath(cmp.Or(os.Getenv("HOME"), homeOnDrive, os.Getenv("USERPROFILE")))
 }
 
 // onDrive matches the beginning of /c, /c/a and C:/a.

@@ -22,6 +22,7 @@ import (
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/files"
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 	"github.com/keywave-go/keywave/tool/keys"
 	"github.com/keywave-go/keywave/tool/tooltest"
 )
@@ -117,6 +118,7 @@ func lastFirst(calls []string) (steps []step) {
 }
 
 func TestNoCallPassesOneThatWillUseItsFile(t *testing.T) {
+	ostest.NeedUnix(t, "ln -s in bash")
 	for name, calls := range map[string][]string{
 		"a link is moved":          {"move l n", "read a", "move a n/a", "write d/a"},
 		"a link is made":           {"$ ln -s d n", "write a", "$ cat a n/a", "write d/a"},
@@ -190,6 +192,7 @@ var messages = rapid.Custom(func(t *rapid.T) []step {
 //
 //	go test ./tool/shell -run RandomMessages -timeout 1h -rapid.checks 20000 -rapid.seed 0
 func TestRandomMessagesEqualALimitOfOne(t *testing.T) {
+	ostest.NeedUnix(t, "ln -s in bash")
 	settings := map[string]string{"rapid.seed": "1", "rapid.checks": "15"}
 	if os.Getenv("KEYWAVE_EXHAUSTIVE") != "" {
 		settings["rapid.checks"] = "500"

@@ -3,6 +3,7 @@
 package shell
 
 import (
+	"os"
 	"os/exec"
 
 	"mvdan.cc/sh/v3/syntax"
@@ -16,6 +17,7 @@ func bashCommand(bash, command string) *exec.Cmd { return exec.Command(bash, "-p
 
 // On these systems, bash and Go spell paths alike. See paths_windows.go.
 
+func bashHome() string                       { return os.Getenv("HOME") }
 func bashPath(path string) string            { return path }
 func systemPath(path string) (string, error) { return path, nil }
 

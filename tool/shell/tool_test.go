@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 	"github.com/keywave-go/keywave/tool/keys"
 )
 
@@ -34,6 +36,7 @@ func runCommand(t testing.TB, ctx context.Context, root *keys.Root, in arguments
 }
 
 func TestShell(t *testing.T) {
+	ostest.NeedPrograms(t, "cat", "git")
 	root := newRoot(t)
 	t.Setenv("BASH_FUNC_cat%%", "() { echo a function of the environment; }")
 	for command, want := range map[string]string{
@@ -52,6 +55,7 @@ func TestShell(t *testing.T) {
 }
 
 func TestLongOutputKeepsItsEnds(t *testing.T) {
+	ostest.NeedPrograms(t, "seq")
 	r := runCommand(t, t.Context(), newRoot(t), arguments{Command: "echo first; seq 100000; echo last"})
 	text := r.Text()
 	assert.Less(t, len(text), 3*maxEnd)
@@ -79,6 +83,7 @@ func gone(t *testing.T, root *keys.Root) {
 }
 
 func TestTimeoutEndsAllProcesses(t *testing.T) {
+	ostest.NeedUnix(t, "ps -o")
 	t.Parallel()
 	root := newRoot(t)
 	r := runCommand(t, t.Context(), root, arguments{Command: "sleep 1000 & echo $! > pid; echo started; wait", Timeout: 5})
@@ -87,6 +92,7 @@ func TestTimeoutEndsAllProcesses(t *testing.T) {
 }
 
 func TestCancelEndsAllProcesses(t *testing.T) {
+	ostest.NeedUnix(t, "ps -o")
 	t.Parallel()
 	root := newRoot(t)
 	ctx, cancel := context.WithCancelCause(t.Context())
@@ -105,6 +111,7 @@ func TestCancelEndsAllProcesses(t *testing.T) {
 
 // A process that stayed would run beside the next calls, whatever it does.
 func TestNothingStaysInTheBackground(t *testing.T) {
+	ostest.NeedUnix(t, "ps -o")
 	t.Parallel()
 	root := newRoot(t)
 	r := runCommand(t, t.Context(), root, arguments{Command: "sleep 1000 & echo $! > pid; echo done"})
@@ -131,6 +138,9 @@ func TestPolicy(t *testing.T) {
 		"grep -R x .":                    "it can follow links that lead out of the working directory",
 		"rg -L x":                        "it can follow links that lead out of the working directory",
 	} {
+		if runtime.GOOS == "windows" && needsUnixFiles.MatchString(command) {
+			continue
+		}
 		want := tool.Verdict{Action: tool.Ask, Reason: reason, Scope: command}
 		if reason == "" {
 			want = tool.Verdict{Action: tool.Allow}
@@ -142,6 +152,7 @@ func TestPolicy(t *testing.T) {
 }
 
 func TestAKilledCommandSkipsItsDependents(t *testing.T) {
+	ostest.NeedPrograms(t, "sleep")
 	t.Parallel()
 	root := newRoot(t)
 	bash, err := New(root)

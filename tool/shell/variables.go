@@ -2,6 +2,7 @@ package shell
 
 import (
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -23,7 +24,8 @@ var bashVariable = regexp.MustCompile(`^(BASH|COMP|EPOCH|FUNC|GLOB|HIST|KEYWAVE|
 // not see one that the environment lacks, because bash does not export it.
 func isOwn(name string) bool {
 	exported := func(entry string) bool { return strings.HasPrefix(entry, name+"=") }
-	return ownVariable.MatchString(name) || syntax.ValidName(name) &&
+	_, inherited := os.LookupEnv(name) // on Windows in any letter case, which bash changes for some
+	return ownVariable.MatchString(name) || syntax.ValidName(name) && !inherited &&
 		!bashVariable.MatchString(name) && !slices.ContainsFunc(environment(), exported)
 }
 

@@ -61,7 +61,9 @@ func TestDrawingsReplaceEachOther(t *testing.T) {
 	assert.True(t, strings.HasPrefix(running, "\r\x1b[1A\x1b[J"), "one row is replaced")
 	assert.Contains(t, running, "1 build")
 	typed <- []byte("y\n")
-	assert.True(t, strings.HasPrefix(drawn(), "\r\x1b[3A\x1b[J"), "two calls, and a line that the person has typed")
+	if terminalEchoes {
+		assert.True(t, strings.HasPrefix(drawn(), "\r\x1b[3A\x1b[J"), "two calls, and a line that the person has typed")
+	}
 	s.height = 2
 	assert.Equal(t, 1, strings.Count(drawn(), "\n"), "no more rows than the terminal can replace")
 }

@@ -6,7 +6,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"sync"
+	"syscall"
 	"testing"
 )
 
@@ -52,3 +54,22 @@ func NeedUnix(t testing.TB, feature string) {
 		t.Skip("this system lacks " + feature)
 	}
 }
+
+// InUnixWords replaces the error texts of Windows, which depend on its language, by those of Unix.
+func InUnixWords(text string) string {
+	if runtime.GOOS != "windows" {
+		return text
+	}
+	for code, words := range map[syscall.Errno]string{
+		2:   "no such file or directory", // ERROR_FILE_NOT_FOUND
+		3:   "no such file or directory", // ERROR_PATH_NOT_FOUND
+		145: "directory not empty",       // ERROR_DIR_NOT_EMPTY
+		183: "file exists",               // ERROR_ALREADY_EXISTS
+	} {
+		text = strings.ReplaceAll(text, code.Error(), words)
+	}
+	return text
+}
+
+// NotADirectory is the error text for a path below a file. To Windows, such a path does not exist.
+var NotADirectory = InUnixWords(syscall.ENOTDIR.Error())
