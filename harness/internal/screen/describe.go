@@ -33,7 +33,7 @@ func status(c *session.Call) string {
 
 // failure returns the first line of an error result, which can be long.
 func failure(c *session.Call) string {
-	if c.Result == nil || !c.Result.IsError {
+	if c.Result == nil || !c.Result.IsError || c.Postponed() {
 		return ""
 	}
 	first, _, _ := strings.Cut(strings.TrimSpace(c.Result.Text()), "\n")
@@ -94,6 +94,19 @@ func notices(v *session.View, at string) (lines []string) {
 		}
 	}
 	return lines
+}
+
+// openQuestions returns the calls that wait for a late approval, with the ids of their questions.
+func openQuestions(v *session.View) string {
+	var b strings.Builder
+	for _, q := range v.Questions() {
+		b.WriteString("waits for approval: " + labelIn(v.Dir, q.Call))
+		if q.Reason != "" {
+			b.WriteString(" (" + command.Line(q.Reason) + ")")
+		}
+		b.WriteString("\n" + indent("question "+q.ID))
+	}
+	return b.String()
 }
 
 // Tokens says how many tokens a session has used. It is empty if the provider has counted none.

@@ -48,6 +48,8 @@ func Draw(out Output, v *session.View) {
 			drawCalls(out, v.Dir, s, time.Time{}, details)
 		}
 		switch {
+		case !t.Paused.IsZero() && t.Ended.IsZero():
+			fmt.Fprint(out, openQuestions(v))
 		case t.Ended.IsZero():
 			fmt.Fprintln(out, "not finished")
 		case t.Reason != session.EndDone:

@@ -58,6 +58,8 @@ func (p Printer) describe(v *session.View, e session.Event) string {
 		return "model: " + e.Message.Text()
 	case e.Type == session.Warned || e.Type == session.Shortened:
 		return Notice(session.Notice{Type: e.Type, Text: e.Text})
+	case e.Type == session.Paused:
+		return openQuestions(v)
 	case e.Type == session.Ended:
 		return strings.TrimSuffix("turn ended: "+string(e.Reason)+": "+e.Text, ": ") + "\n" + indent(Tokens(v))
 	}
@@ -83,6 +85,9 @@ func (p Printer) describe(v *session.View, e session.Event) string {
 		}
 		return name + ": " + command.Line(e.Text)
 	case session.Settled:
+		if call.Postponed() {
+			return name + " is pending"
+		}
 		text := name + " has returned" + status(call)
 		if reason := failure(call); reason != "" {
 			text += ": " + reason
