@@ -7,13 +7,15 @@
 // Each call has a span "execute_tool NAME", by the semantic conventions for generative AI. It
 // includes the waits, and is the parent of the spans that the tool makes. Its attributes are:
 //
-//	gen_ai.operation.name  execute_tool
+//	gen_ai.operation.name    execute_tool
 //	gen_ai.tool.name
-//	gen_ai.tool.call.id    if the call has one
-//	error.type             if the call failed: a [tool.Code], or tool_error
-//	keywave.wait.duration  seconds until the tool started, or the call was given up
-//	keywave.wait.key       the last resource key that the call waited for
-//	keywave.paused         true if a framework interrupted the call, which is no failure
+//	gen_ai.tool.type         function
+//	gen_ai.tool.description  its first 512 characters, in a pipeline; a guard does not know it
+//	gen_ai.tool.call.id      if the call has one
+//	error.type               if the call failed: a [tool.Code], or tool_error
+//	keywave.wait.duration    seconds until the tool started, or the call was given up
+//	keywave.wait.key         the last resource key that the call waited for
+//	keywave.paused           true if the call was interrupted or postponed, which is no failure
 //
 // Each wait is an event "keywave.wait" with its own duration and key, and with keywave.wait.for:
 // call, domain (a call of another message), permit or approval. The span links to the calls that it
@@ -116,6 +118,9 @@ func (t *Tracer) record(ctx context.Context, e tool.Event) *call {
 		return nil
 	}
 	c := t.begin(ctx, callID{message: e.Message, index: e.Call.Index}, e.Call.Call.Name, e.Call.Call.ID, e.Submitted)
+	if called := e.Call.Tool; e.Stage == tool.Settled && called != nil && called.Description != "" {
+		c.span.SetAttributes(attribute.String("gen_ai.tool.description", clean(called.Description)))
+	}
 	switch {
 	case e.Stage == tool.Waiting:
 		t.wait(c, e.Wait, e.Time)

@@ -39,8 +39,9 @@ func edit(ctx context.Context, id string) error {
 
 func pipelineHost(t *testing.T, tracer *Tracer) func(context.Context, ...string) {
 	e, err := tool.New(tool.Spec[map[string]string, string]{
-		Name:     "edit",
-		Classify: func(map[string]string) (plan.Call, error) { return plan.Writes("notes"), nil },
+		Name:        "edit",
+		Description: "Edits the notes.",
+		Classify:    func(map[string]string) (plan.Call, error) { return plan.Writes("notes"), nil },
 		Run: func(ctx context.Context, _ map[string]string) (string, error) {
 			return "secret", edit(ctx, tool.InvocationOf(ctx).Call.ID)
 		},
@@ -109,10 +110,13 @@ func (h host) test(t *testing.T) {
 		assert.Equal(t, turn.SpanContext(), s.Parent)
 		assert.NotContains(t, fmt.Sprint(s), "secret")
 	}
+	attributes := values(spans["fails"].Attributes)
+	delete(attributes, "gen_ai.tool.description") // only a pipeline knows it
 	assert.Equal(t, map[string]string{
+		"gen_ai.tool.type":      "function",
 		"gen_ai.operation.name": "execute_tool", "gen_ai.tool.name": "edit", "gen_ai.tool.call.id": "fails",
 		"error.type": "tool_error", "keywave.wait.duration": "2", "keywave.wait.key": "notes", "from.tool": "true",
-	}, values(spans["fails"].Attributes))
+	}, attributes)
 	assert.Equal(t, codes.Error, spans["fails"].Status.Code)
 	assert.Equal(t, 4*time.Second, spans["fails"].EndTime.Sub(spans["fails"].StartTime))
 	assert.Equal(t, "NOT_RUN", values(spans["given up"].Attributes)["error.type"])
@@ -127,6 +131,14 @@ func (h host) test(t *testing.T) {
 		assert.Equal(t, map[string]string{"keywave.wait.for": w.kind, "keywave.wait.duration": w.seconds, "keywave.wait.key": "notes"},
 			values(s.Events[0].Attributes), w.call)
 	}
+}
+
+func TestPipelineRecordsTheDescription(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		exporter := tracetest.NewInMemoryExporter()
+		pipelineHost(t, New(sdk.NewTracerProvider(sdk.WithSyncer(exporter))))(t.Context(), "first")
+		assert.Equal(t, "Edits the notes.", values(exporter.GetSpans()[0].Attributes)["gen_ai.tool.description"])
+	})
 }
 
 func TestEndedCallsAreForgotten(t *testing.T) {

@@ -64,6 +64,7 @@ func (t *Tracer) begin(ctx context.Context, id callID, name, modelID string, at 
 	attributes := []attribute.KeyValue{
 		attribute.String("gen_ai.operation.name", "execute_tool"),
 		attribute.String("gen_ai.tool.name", clean(name)),
+		attribute.String("gen_ai.tool.type", "function"),
 	}
 	if modelID != "" {
 		attributes = append(attributes, attribute.String("gen_ai.tool.call.id", clean(modelID)))
