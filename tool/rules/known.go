@@ -31,7 +31,7 @@ func Agent(name string) (Rules, error) {
 }
 
 // Server returns rules for the tools of a reference server of the Model Context Protocol: fetch, filesystem, git, memory or
-// sqlite.
+// sqlite. For playwright and desktop-commander, it has rules for the tools that stop a call.
 func Server(name string) (Rules, error) {
 	known, err := byServer()
 	return pick(known, name, "server", err)
