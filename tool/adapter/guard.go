@@ -78,6 +78,7 @@ type Guard struct {
 	config Config
 	name   string // tells its orders from those of other processes
 	orders atomic.Uint64
+	agents agentCalls
 }
 
 // New returns a Guard, or an error that says what is wrong with the Config.

@@ -4,12 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/adapter/internal/hint"
 )
 
 // ErrResult is what an adapter reports when a tool has marked its result as a failure.
@@ -17,8 +21,8 @@ var ErrResult = errors.New("the result of the tool is a failure")
 
 var errPanic = errors.New("the tool panicked")
 
-// An Order holds the calls of one message or connection. It is for authors of adapters, who need
-// two hooks of their framework: [Order.Expect] where the order of the calls is visible, and
+// An Order holds the calls of one message or connection. It is for a loop with a tool type of its
+// own, and for adapters. Call [Order.Expect] where the order of the calls is visible, and
 // [Order.Run] around each tool. It is safe for concurrent use, and needs no Close.
 //
 // A call takes the first expected place that has its id, name and arguments. An id that no other
@@ -34,18 +38,22 @@ type Order struct {
 
 	mu       sync.Mutex
 	expected []*place
+	held     []*inputRequest
 }
 
 type place struct {
 	*exec.Place
+	order    *Order               // whose gate has the place
 	call     atomic.Pointer[Call] // the gate can classify it while the arguments are replaced
 	sharedID bool
 }
 
 // NewOrder returns an Order without calls.
-func (g *Guard) NewOrder() *Order {
+func (g *Guard) NewOrder() *Order { return g.newOrder() }
+
+func (g *Guard) newOrder(overrides ...exec.Option) *Order {
 	o := &Order{guard: g, name: fmt.Sprintf("message %s-%d", g.name, g.orders.Add(1))}
-	opts := append(slices.Clip(g.config.Options), exec.Name(o.name))
+	opts := append(slices.Concat(g.config.Options, overrides), exec.Name(o.name))
 	if g.config.Observer != nil {
 		opts = append(opts, exec.Observe(o.observe))
 	}
@@ -55,6 +63,7 @@ func (g *Guard) NewOrder() *Order {
 
 // Expect gives calls the next places. Each must later run or be skipped. Otherwise, calls that
 // conflict with it fail with [exec.ErrAbsent], after 10 seconds or the time of [exec.Patience].
+// If it comes after such a call has passed it, it fails with [exec.ErrOvertaken].
 func (o *Order) Expect(calls ...Call) {
 	for _, c := range calls {
 		p := o.reserve(c)
@@ -70,10 +79,21 @@ func (o *Order) Expect(calls ...Call) {
 }
 
 func (o *Order) reserve(c Call) *place {
-	p := new(place)
+	g := o.guard
+	p := &place{order: o}
 	p.call.Store(&c)
-	p.Place = o.gate.Reserve(c.Name, func() plan.Call {
-		class, _ := o.guard.Classify(*p.call.Load())
+	if g.config.rule(c.Name).Immediate {
+		// Alone in a gate and a domain it waits for nothing, yet its tenant and claims are checked.
+		p.order = g.newOrder(exec.In(exec.NewDomain()), exec.Shared(semaphore.NewWeighted(math.MaxInt64)))
+	}
+	if g.config.needsContext(c.Name) {
+		p.Place = p.order.gate.ReserveContext(c.Name, func(ctx context.Context) (plan.Call, error) {
+			return g.classifyForGate(ctx, *p.call.Load())
+		})
+		return p
+	}
+	p.Place = p.order.gate.Reserve(c.Name, func() plan.Call {
+		class, _ := g.Classify(*p.call.Load())
 		return class
 	})
 	return p
@@ -81,7 +101,11 @@ func (o *Order) reserve(c Call) *place {
 
 // Skip gives up the place of a call that the framework will not run, if it still has one.
 func (o *Order) Skip(c Call) {
-	if p := o.take(c); p != nil {
+	p := o.take(c)
+	if p == nil {
+		p = o.takeHeld(func(r *inputRequest) bool { return r.place.call.Load().ID == c.ID })
+	}
+	if p != nil {
 		p.Skip()
 	}
 }
@@ -130,26 +154,63 @@ func (o *Order) Run(ctx context.Context, c Call, body func(context.Context) erro
 // Enter is the first half of [Order.Run], for a tool that ends in another hook or goroutine. Unless
 // there is an error, run the tool with the returned context, and call leave once when it has ended.
 func (o *Order) Enter(ctx context.Context, c Call) (_ context.Context, leave func(error), err error) {
-	p := o.take(c)
-	if p == nil {
-		// In the last place of o, it could wait for calls that the framework starts only after it.
-		o = o.guard.NewOrder()
-		p = o.reserve(c)
-	}
+	ctx, facts := hint.Take(ctx)
+	p := o.placeFor(c, facts)
 	c.Name = p.call.Load().Name // the hook around the tool may show an alias
 	p.call.Store(&c)
-	ctx, end := o.watch(ctx, c, p.Index())
-	defer o.watched.Delete(p.Index())
-	if ctx, err = p.Enter(ctx); err != nil {
+	ctx, end := p.order.watch(ctx, c, p.Index())
+	defer p.order.watched.Delete(p.Index())
+
+	release := func() {}
+	doubt := o.guard.doubt(ctx, c, facts)
+	switch {
+	case doubt != nil:
+		ctx, err = p.enterInDoubt(ctx, doubt)
+	case facts.FromClient:
+		ctx, release, err = p.enterFromClient(ctx)
+	default:
+		ctx, err = p.Enter(ctx)
+	}
+	if err != nil {
+		release()
 		end(err)
 		return nil, nil, err
 	}
+	if !facts.FromClient {
+		o.guard.agents.add(&c)
+	}
 	return ctx, func(err error) {
-		if errors.Is(err, exec.ErrPaused) {
-			defer p.Pause()
-		} else {
-			defer p.Leave()
-		}
+		defer o.leave(p, err)
+		o.guard.agents.remove(&c)
+		release()
 		end(err) // before the next call starts
 	}, nil
+}
+
+// placeFor returns the place in which a call enters.
+func (o *Order) placeFor(c Call, facts hint.Facts) *place {
+	if facts.Repeat {
+		if first := o.takeRepeated(c); first != nil {
+			o.Skip(c) // the place that the repeat got as a new request
+			return first
+		}
+	}
+	if expected := o.take(c); expected != nil {
+		return expected
+	}
+	// In the last place of o, it could wait for calls that the framework starts only after it.
+	return o.guard.NewOrder().reserve(c)
+}
+
+// leave ends a call whose body has returned err.
+func (o *Order) leave(p *place, err error) {
+	hasOrder := p.order == o
+	switch {
+	case errors.Is(err, hint.ErrInputRequired) && hasOrder:
+		o.holdForInput(p)
+	case errors.Is(err, exec.ErrPaused):
+		p.Pause()
+	default:
+		p.Leave()
+	}
 }

@@ -198,7 +198,13 @@ func TestWrongConfig(t *testing.T) {
 		"at least 1":              {Limits: []adapter.Limit{{Tools: []string{"search"}}}},
 		`"serch" is not declared`: limited("serch"),
 		`"search*" is a pattern`:  limited("search*"),
-		"needs a domain":          {Options: []exec.Option{exec.In(nil)}},
+		"is immediate":            {Rules: rules.Rules{"stop": {Immediate: true}}, Limits: limited("stop").Limits},
+		"not both":                {Root: rules.Recorded("/"), RootContext: rootOf},
+		`"a" is in both`: {
+			Funcs:        map[string]adapter.Func{"a": adapter.Typed[int](nil)},
+			ContextFuncs: map[string]adapter.ContextFunc{"a": adapter.TypedContext[int](nil)},
+		},
+		"needs a domain": {Options: []exec.Option{exec.In(nil)}},
 	} {
 		_, err := adapter.New(c)
 		assert.ErrorContains(t, err, want)

@@ -9,7 +9,16 @@
 // Conflicting calls run in the model's order, in a ToolsNode and an AgenticToolsNode. Declarations
 // see the arguments after ToolAliases and ToolArgumentsHandler, but before any middleware. A
 // streaming tool runs until its stream ends; the adapter reads all of it, even if the host does
-// not. UnknownToolsHandler is guarded too, but has no place in the order.
+// not.
+//
+// UnknownToolsHandler is guarded too, but does not run in the model's order. If it would have to wait
+// for another session, the model is told instead that there is no such tool. So if the handler runs
+// real tools, declare them by their exact names.
+//
+// The adapter knows the schemas of the tools in the ToolsNodeConfig. It cannot recognize invalid
+// arguments for a tool that middleware adds, so such a call waits with the widest claims of its rule.
+//
+// For the deep agent, install the guard in its ToolsConfig, and declare "task" with MakesCalls.
 //
 // When a tool interrupts, later calls that conflict with it interrupt too, with [Held] as their
 // info. They need no answer. After the resume they run in order, and their tools see a first call.
@@ -26,11 +35,13 @@ import (
 	"io"
 
 	"github.com/cloudwego/eino/callbacks"
+	"github.com/cloudwego/eino/components/tool"
 	"github.com/cloudwego/eino/compose"
 	"github.com/cloudwego/eino/schema"
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/tool/adapter"
+	"github.com/keywave-go/keywave/tool/adapter/internal/hint"
 )
 
 // Held is the info of the interrupt of a call that only waits for another interrupted call.
@@ -44,7 +55,7 @@ var errNoHandler = errors.New("the order of the calls is unknown: pass the resul
 // Pass the result to adk.WithCallbacks or [compose.WithCallbacks] for each run and resume, or once
 // to [callbacks.AppendGlobalHandlers]. One handler serves all nodes. Without it, calls fail.
 func Install(guard *adapter.Guard, conf *compose.ToolsNodeConfig) callbacks.Handler {
-	n := &node{guard: guard, names: map[string]string{}}
+	n := &node{guard: guard, tools: conf.Tools, serial: conf.ExecuteSequentially, names: map[string]string{}}
 	for name, aliases := range conf.ToolAliases {
 		for _, alias := range aliases.NameAliases {
 			n.names[alias] = name
@@ -53,21 +64,16 @@ func Install(guard *adapter.Guard, conf *compose.ToolsNodeConfig) callbacks.Hand
 	conf.ToolArgumentsHandler = collect(conf.ToolArgumentsHandler)
 	conf.ToolCallMiddlewares = append([]compose.ToolMiddleware{n.middleware()}, conf.ToolCallMiddlewares...)
 	if unknown := conf.UnknownToolsHandler; unknown != nil { // eino calls it without middleware
-		conf.UnknownToolsHandler = func(ctx context.Context, name, arguments string) (result string, err error) {
-			call := adapter.Call{ID: compose.GetToolCallID(ctx), Name: name, Arguments: arguments}
-			err = guard.NewOrder().Run(ctx, call, func(ctx context.Context) error {
-				result, err = unknown(ctx, name, arguments)
-				return err
-			})
-			return result, err
-		}
+		conf.UnknownToolsHandler = n.guardUnknown(unknown)
 	}
 	return callbacks.NewHandlerBuilder().OnStartFn(onStart).Build()
 }
 
 type node struct {
-	guard *adapter.Guard
-	names map[string]string // of tools, by their aliases
+	guard  *adapter.Guard
+	tools  []tool.BaseTool
+	serial bool
+	names  map[string]string // of tools, by their aliases
 }
 
 func (n *node) middleware() compose.ToolMiddleware {
@@ -88,6 +94,9 @@ func wrap[F ~func(context.Context, *compose.ToolInput) (*Out, error), Out any](n
 	return func(next F) F {
 		return func(ctx context.Context, in *compose.ToolInput) (out *Out, err error) {
 			ctx, leave, err := n.enter(ctx, in)
+			if hint.IsRefusal(err) {
+				return textOutput[Out](err.Error()), nil
+			}
 			if err != nil {
 				return nil, err
 			}
@@ -112,7 +121,9 @@ func (n *node) enter(ctx context.Context, in *compose.ToolInput) (context.Contex
 		return nil, nil, errNoHandler
 	}
 	ctx = context.WithValue(ctx, messageKey{}, nil) // a sub-agent has messages of its own
-	inner, leave, err := m.enter(ctx, n, adapter.Call{ID: in.CallID, Name: n.name(in.Name), Arguments: in.Arguments})
+	call := adapter.Call{ID: in.CallID, Name: n.name(in.Name), Arguments: in.Arguments}
+	facts := hint.Facts{Validate: func() error { return n.checkArguments(ctx, call) }}
+	inner, leave, err := m.enter(hint.With(ctx, facts), n, call)
 	if errors.Is(err, exec.ErrPaused) {
 		// At the tool's own address, the tool would take the resume for its approval.
 		err = compose.Interrupt(compose.AppendAddressSegment(ctx, compose.AddressSegmentTool, "keywave"), Held)

@@ -76,18 +76,24 @@ func collect(host argumentsHandler) argumentsHandler {
 	}
 }
 
-// enter waits for the turn of c. The first call that comes makes the order.
-func (m *message) enter(ctx context.Context, n *node, c adapter.Call) (context.Context, func(error), error) {
+// orderIn returns the order of the message. The first call that comes makes it.
+func (m *message) orderIn(n *node) *adapter.Order {
 	m.once.Do(func() {
 		m.findIDs(n)
 		m.order = n.guard.NewOrder()
 		m.order.Expect(m.coming...)
 	})
+	return m.order
+}
+
+// enter waits for the turn of c.
+func (m *message) enter(ctx context.Context, n *node, c adapter.Call) (context.Context, func(error), error) {
+	order := m.orderIn(n)
 	known := func(e adapter.Call) bool { return e.ID == c.ID || e.ID == "" && e.Arguments == c.Arguments }
 	if !slices.ContainsFunc(m.coming, known) {
 		c.ID = "" // its place has the id of an equal call that ended before an interrupt
 	}
-	return m.order.Enter(ctx, c)
+	return order.Enter(ctx, c)
 }
 
 // findIDs gives the coming calls their ids, which tell equal calls apart. It searches from the

@@ -15,11 +15,7 @@ import (
 func Describe(tools ...fantasy.AgentTool) (described []adapter.Tool, err error) {
 	for _, t := range tools {
 		info := t.Info()
-		parameters, err := json.Marshal(struct {
-			Type       string         `json:"type"`
-			Properties map[string]any `json:"properties,omitempty"`
-			Required   []string       `json:"required,omitempty"`
-		}{"object", info.Parameters, info.Required})
+		parameters, err := json.Marshal(schemaOf(info))
 		if err != nil {
 			return nil, fmt.Errorf("tool %s: %w", info.Name, err)
 		}
@@ -33,4 +29,14 @@ func Describe(tools ...fantasy.AgentTool) (described []adapter.Tool, err error) 
 		described = append(described, adapter.Tool{Name: info.Name, Parameters: parameters, Run: run})
 	}
 	return described, nil
+}
+
+type objectSchema struct {
+	Type       string         `json:"type"`
+	Properties map[string]any `json:"properties,omitempty"`
+	Required   []string       `json:"required,omitempty"`
+}
+
+func schemaOf(info fantasy.ToolInfo) objectSchema {
+	return objectSchema{Type: "object", Properties: info.Parameters, Required: info.Required}
 }

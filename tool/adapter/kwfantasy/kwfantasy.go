@@ -23,6 +23,8 @@ import (
 	"charm.land/fantasy"
 
 	"github.com/keywave-go/keywave/tool/adapter"
+	"github.com/keywave-go/keywave/tool/adapter/internal/hint"
+	"github.com/keywave-go/keywave/tool/adapter/internal/validate"
 )
 
 type runKey struct{ guard *adapter.Guard }
@@ -99,11 +101,16 @@ func (t tool) Run(ctx context.Context, c fantasy.ToolCall) (response fantasy.Too
 		return response, errors.New("the order of the calls is unknown: wrap the agent with kwfantasy.Agent")
 	}
 	ctx = context.WithValue(ctx, runKey{t.guard}, nil) // a sub-agent has an order of its own
+	check := func() error { return validate.Lenient(schemaOf(t.Info())).Check(c.Input) }
+	ctx = hint.With(ctx, hint.Facts{Validate: check})
 	err = r.order.Run(ctx, adapter.Call{ID: c.ID, Name: c.Name, Arguments: c.Input}, func(ctx context.Context) error {
 		if response, err = t.AgentTool.Run(ctx, c); err == nil && response.IsError {
 			return adapter.ErrResult
 		}
 		return err
 	})
+	if hint.IsRefusal(err) {
+		return fantasy.NewTextErrorResponse(err.Error()), nil
+	}
 	return response, err
 }

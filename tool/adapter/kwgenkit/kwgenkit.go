@@ -29,6 +29,8 @@ import (
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/tool/adapter"
+	"github.com/keywave-go/keywave/tool/adapter/internal/hint"
+	"github.com/keywave-go/keywave/tool/adapter/internal/validate"
 )
 
 // Generate is [genkit.Generate] with the guard before all tools. For [ai.WithMiddleware], which
@@ -99,6 +101,8 @@ const notRun = "Not run, because an earlier call was interrupted. Make this call
 func (t tool) RunJSON(ctx context.Context, input json.RawMessage, cb func(context.Context, json.RawMessage) error) (json.RawMessage, error) {
 	m := t.run.message.Load()
 	c := m.take(t.Name(), string(input))
+	invalid := validate.Strict(t.Desc().InputSchema).Check(c.Arguments)
+	ctx = hint.With(ctx, hint.Facts{Validate: func() error { return invalid }, Enforced: true})
 	err := m.order.Run(ctx, c.Call, func(ctx context.Context) (err error) {
 		c.output, err = t.Action.RunJSON(ctx, input, cb)
 		if interrupted, _ := ai.IsToolInterruptError(err); interrupted {
@@ -108,6 +112,9 @@ func (t tool) RunJSON(ctx context.Context, input json.RawMessage, cb func(contex
 	})
 	if interrupted, _ := ai.IsToolInterruptError(err); !interrupted && errors.Is(err, exec.ErrPaused) {
 		return json.Marshal(ai.MultipartToolResponse{Output: notRun})
+	}
+	if hint.IsRefusal(err) && invalid == nil { // invalid arguments end the run, as without a guard
+		c.output, err = json.Marshal(ai.MultipartToolResponse{Output: err.Error()})
 	}
 	return c.output, err
 }

@@ -3,6 +3,7 @@ module github.com/keywave-go/keywave/tool/adapter/kwgosdk
 go 1.26.1
 
 require (
+	github.com/google/jsonschema-go v0.4.3
 	github.com/keywave-go/keywave v0.0.0-20261225043107-7e975671eb29
 	github.com/modelcontextprotocol/go-sdk v1.9.0
 	github.com/stretchr/testify v1.10.0
@@ -11,7 +12,6 @@ require (
 require (
 	github.com/davecgh/go-spew v1.1.1 // indirect
 	github.com/go-json-experiment/json v1.27.0 // indirect
-	github.com/google/jsonschema-go v0.4.3 // indirect
 	github.com/pmezard/go-difflib v1.0.0 // indirect
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.2 // indirect
 	github.com/segmentio/asm v1.1.3 // indirect

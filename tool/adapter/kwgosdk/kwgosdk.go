@@ -12,18 +12,34 @@
 // wrote them. That takes one message in a line of at most 64 MiB, and no JSON-RPC batch. HTTP
 // requests have no order: there, and on other transports, calls run as they reach the middleware.
 //
-// A call that is answered with a request for input has ended. When the client sends it again, it
-// is a new call.
+// A call that answers input_required keeps its place in that order for two minutes, so that later
+// calls of its client do not pass it. Other clients do not wait for it. A repeat that comes later,
+// or over HTTP, is a new call. For a client with a protocol before 2026-07-28, the SDK asks while
+// the call runs, so the call keeps its claims until the answer.
+//
+// A call of an unknown tool, or with invalid arguments, fails instead of waiting for other clients.
+// To recognize it, the adapter lists the server's tools: once a minute while calls come, and for
+// each such call. Middleware that was added before [Install] sees these tools/list requests. If
+// middleware serves a tool that is not listed, declare that tool by its exact name.
+//
+// # Tenants
+//
+// The guard sees the context values of middleware that is added after [Install]. Over HTTP, take
+// the tenant there from the token or header in [mcp.RequestExtra].
 package kwgosdk
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"io"
 	"os"
 
+	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"github.com/keywave-go/keywave/tool/adapter"
+	"github.com/keywave-go/keywave/tool/adapter/internal/hint"
 	"github.com/keywave-go/keywave/tool/adapter/internal/wire"
 )
 
@@ -43,21 +59,48 @@ func Install(guard *adapter.Guard, s *mcp.Server) *Server {
 }
 
 func (s *Server) middleware(next mcp.MethodHandler) mcp.MethodHandler {
+	tools := &catalog{next: next}
 	return func(ctx context.Context, method string, req mcp.Request) (result mcp.Result, err error) {
 		r, ok := req.(*mcp.CallToolRequest)
 		if !ok || r.Params == nil {
 			return next(ctx, method, req)
 		}
 		call := adapter.Call{ID: wire.ID(r.ID.Raw()), Name: r.Params.Name, Arguments: string(r.Params.Arguments)}
-		err = wire.Run(ctx, s.guard, call, func(ctx context.Context) error {
+		facts := tools.facts(ctx, r)
+		facts.Repeat = len(r.Params.InputResponses) > 0 || r.Params.RequestState != ""
+		err = wire.Run(hint.With(ctx, facts), s.guard, call, func(ctx context.Context) error {
 			result, err = next(ctx, method, req)
-			if r, _ := result.(*mcp.CallToolResult); err == nil && r != nil && r.IsError {
-				return adapter.ErrResult
-			}
-			return err
+			return outcome(result, err)
 		})
+		if hint.IsRefusal(err) {
+			return refuse(call, err)
+		}
 		return result, err
 	}
+}
+
+// outcome tells the guard how a call has ended.
+func outcome(result mcp.Result, err error) error {
+	r, _ := result.(*mcp.CallToolResult)
+	switch {
+	case err != nil || r == nil:
+		return err
+	case r.IsError:
+		return adapter.ErrResult
+	case len(r.InputRequests) > 0 || r.RequestState != "":
+		return hint.ErrInputRequired
+	}
+	return nil
+}
+
+// refuse answers in the form in which the SDK refuses a call.
+func refuse(call adapter.Call, refusal error) (mcp.Result, error) {
+	if errors.Is(refusal, hint.ErrUnknownTool) {
+		return nil, &jsonrpc.Error{Code: jsonrpc.CodeInvalidParams, Message: fmt.Sprintf("unknown tool %q", call.Name)}
+	}
+	result := new(mcp.CallToolResult)
+	result.SetError(refusal)
+	return result, nil
 }
 
 // ServeStdio takes the place of [mcp.Server.Run] with an [mcp.StdioTransport].

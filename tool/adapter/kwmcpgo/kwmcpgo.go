@@ -8,11 +8,20 @@
 // tools of AddTaskTool, which mcp-go runs without middleware: they are not guarded.
 //
 // With [Server.ServeStdio] and [Server.Serve], conflicting calls also run in the order in which the
-// client wrote them, in lines of at most 64 MiB. Calls over HTTP, calls that run as tasks, and
-// calls that are repeated with the input that they asked for run as they reach the middleware.
+// client wrote them, in lines of at most 64 MiB. Calls over HTTP and calls that run as tasks run as
+// they reach the middleware.
 //
-// On stdio, mcp-go has five workers, and a call that waits occupies one of them. Pass
-// [server.WithWorkerPoolSize] for more.
+// A call that asks for input keeps its place in that order for two minutes, so that later calls of
+// its client do not pass it. Other clients do not wait for it. A repeat that comes later, or over
+// HTTP, is a new call.
+//
+// On stdio, mcp-go has five workers, and a call that waits occupies one of them. If all are taken,
+// even an immediate call or such a repeat waits. Pass [server.WithWorkerPoolSize] for more.
+//
+// # Tenants
+//
+// The guard sees the context values of [server.WithHTTPContextFunc], and of middleware that was
+// added before [Install].
 package kwmcpgo
 
 import (
@@ -29,6 +38,8 @@ import (
 	"github.com/mark3labs/mcp-go/server"
 
 	"github.com/keywave-go/keywave/tool/adapter"
+	"github.com/keywave-go/keywave/tool/adapter/internal/hint"
+	"github.com/keywave-go/keywave/tool/adapter/internal/validate"
 	"github.com/keywave-go/keywave/tool/adapter/internal/wire"
 )
 
@@ -68,14 +79,49 @@ func (s *Server) middleware(next server.ToolHandlerFunc) server.ToolHandlerFunc 
 		call := adapter.Call{ID: r.Header.Get(idHeader), Name: r.Params.Name, Arguments: string(arguments)}
 		r.Header = r.Header.Clone()
 		r.Header.Del(idHeader)
-		err = wire.Run(ctx, s.guard, call, func(ctx context.Context) error {
-			if result, err = next(ctx, r); err == nil && result != nil && result.IsError {
-				return adapter.ErrResult
-			}
-			return err
+		ctx = hint.With(ctx, hint.Facts{
+			Validate: func() error { return s.schema(ctx, call.Name).Check(call.Arguments) },
+			Repeat:   len(r.Params.InputResponses) > 0 || r.Params.RequestState != "",
 		})
+		err = wire.Run(ctx, s.guard, call, func(ctx context.Context) error {
+			result, err = next(ctx, r)
+			return outcome(result, err)
+		})
+		if hint.IsRefusal(err) {
+			return mcp.NewToolResultError(err.Error()), nil
+		}
 		return result, err
 	}
+}
+
+// outcome tells the guard how a call has ended.
+func outcome(r *mcp.CallToolResult, err error) error {
+	switch {
+	case err != nil || r == nil:
+		return err
+	case r.IsError:
+		return adapter.ErrResult
+	case r.NeedsInput() && (len(r.InputRequests) > 0 || r.RequestState != ""):
+		return hint.ErrInputRequired
+	}
+	return nil
+}
+
+// schema returns the schema of a tool. As in mcp-go, a tool of the session comes first.
+func (s *Server) schema(ctx context.Context, name string) validate.Schema {
+	found := s.server.GetTool(name)
+	if session, ok := server.ClientSessionFromContext(ctx).(server.SessionWithTools); ok {
+		if own, ok := session.GetSessionTools()[name]; ok {
+			found = &own
+		}
+	}
+	switch {
+	case found == nil:
+		return validate.Schema{}
+	case found.Tool.RawInputSchema != nil:
+		return validate.Lenient(found.Tool.RawInputSchema)
+	}
+	return validate.Lenient(found.Tool.InputSchema)
 }
 
 // ServeStdio takes the place of [server.ServeStdio], and like that ends on SIGINT and SIGTERM.

@@ -28,6 +28,7 @@ const (
 	Interrupt    Hazard = "interrupt"     // on ErrAgain, and resume
 	RetryInside  Hazard = "retry inside"  // of the adapter, on ErrAgain
 	RetryOutside Hazard = "retry outside" // this can change the order, but must lose nothing
+	LookUp       Hazard = "look-up"       // claims are known only when a call has its context
 )
 
 // A Host sets up a framework, without keywave if the guard is nil.
@@ -47,7 +48,7 @@ func Test(t *testing.T, host Host, impossible map[Hazard]string) {
 		w := newWorld(t, meeting(t))
 		require.Equal(t, []string{"a1", "b2"}, host(t, w, w.guard(t), Plain)(message("a1", "b2")))
 	})
-	for _, h := range []Hazard{Plain, Serial, Crowd, Unknown, Invalid, EmptyIDs, EqualIDs, Interrupt, RetryInside, RetryOutside} {
+	for _, h := range []Hazard{Plain, Serial, Crowd, Unknown, Invalid, EmptyIDs, EqualIDs, Interrupt, RetryInside, RetryOutside, LookUp} {
 		t.Run(string(h), func(t *testing.T) {
 			if why := impossible[h]; why != "" {
 				t.Skip(why)
@@ -60,6 +61,7 @@ func Test(t *testing.T, host Host, impossible map[Hazard]string) {
 // Repeat compares the results of 200 messages with those of a serial run; of 20 with -short.
 func Repeat(t *testing.T, host Host, h Hazard) {
 	w := newWorld(t, func() { time.Sleep(50 * time.Microsecond) })
+	w.looksUp = h == LookUp
 	calls, send, n := h.message(), host(t, w, w.guard(t), h), 200
 	want := w.serial(calls)
 	if testing.Short() {
@@ -80,7 +82,7 @@ func Repeat(t *testing.T, host Host, h Hazard) {
 func (h Hazard) message() []adapter.Call {
 	calls := message("a", "a1", "a2", "a", "b")
 	switch h {
-	case Crowd:
+	case Crowd, LookUp:
 		return message("a", "a1", "a", "a", "a", "a", "a", "a2", "a", "b")
 	case Unknown:
 		return slices.Insert(calls, 1, adapter.Call{ID: "bad", Name: "missing", Arguments: "{}"})

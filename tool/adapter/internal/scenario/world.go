@@ -2,6 +2,7 @@
 package scenario
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -33,6 +34,8 @@ type World struct {
 	root  *keys.Root
 	pause func()      // between reading and writing
 	again atomic.Bool // the edit that appends 1 is to fail once
+
+	looksUp bool // the guard takes the root from a function
 }
 
 func newWorld(t testing.TB, pause func()) *World {
@@ -89,7 +92,15 @@ func (w *World) config() adapter.Config {
 }
 
 func (w *World) guard(t testing.TB) *adapter.Guard {
-	g, err := adapter.New(w.config())
+	config := w.config()
+	if w.looksUp {
+		config.Root = nil
+		config.RootContext = func(context.Context) (rules.Paths, error) {
+			w.pause()
+			return w.root, nil
+		}
+	}
+	g, err := adapter.New(config)
 	require.NoError(t, err)
 	return g
 }

@@ -6,10 +6,12 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"sync"
 
 	"github.com/keywave-go/keywave/tool/adapter"
+	"github.com/keywave-go/keywave/tool/adapter/internal/hint"
 )
 
 // maxLine bounds what is held back. The server decides what to do with a longer line.
@@ -21,18 +23,27 @@ type orderKey struct{ guard *adapter.Guard }
 // each message with one Write.
 func Tap(ctx context.Context, g *adapter.Guard, in io.Reader, out io.Writer) (context.Context, io.Reader, io.Writer) {
 	c := &connection{order: g.NewOrder()}
-	ctx = context.WithValue(ctx, orderKey{g}, c.order)
+	ctx = context.WithValue(ctx, orderKey{g}, c)
 	return ctx, &reader{connection: c, in: bufio.NewReader(in)}, writer{c, out}
 }
 
-// Run runs a call in the order of its connection, if ctx comes from [Tap].
+// Run runs a call in the order of its connection, if ctx comes from [Tap]. If the result
+// asks for input, body returns [hint.ErrInputRequired], which is no error of Run.
 func Run(ctx context.Context, g *adapter.Guard, c adapter.Call, body func(context.Context) error) error {
-	order, ok := ctx.Value(orderKey{g}).(*adapter.Order)
+	conn, ok := ctx.Value(orderKey{g}).(*connection)
 	if !ok {
-		order = g.NewOrder()
+		conn = &connection{order: g.NewOrder()}
 	}
+	ctx, facts := hint.Take(ctx)
+	facts.FromClient = true
+	ctx = hint.With(ctx, facts)
 	// The calls that the body makes do not come from this client.
-	return order.Run(context.WithValue(ctx, orderKey{g}, nil), c, body)
+	err := conn.order.Run(context.WithValue(ctx, orderKey{g}, nil), c, body)
+	if errors.Is(err, hint.ErrInputRequired) {
+		conn.asking.Store(c.ID, nil)
+		return nil
+	}
+	return err
 }
 
 // ID spells a request id in one way, whichever Go type it has. It returns "" if there is none.
@@ -53,11 +64,13 @@ type message struct {
 		Arguments json.RawMessage
 		RequestID json.RawMessage
 	}
+	Result struct{ ResultType string }
 }
 
 type connection struct {
-	order *adapter.Order
-	open  sync.Map // the ids of calls that are neither answered nor cancelled
+	order  *adapter.Order
+	open   sync.Map // the ids of calls that are neither answered nor cancelled
+	asking sync.Map // those among them whose body has asked for input
 }
 
 // begin gives a call its place, unless its id is in use: a server may drop such a call silently.
@@ -67,10 +80,22 @@ func (c *connection) begin(call adapter.Call) {
 	}
 }
 
-// end gives up the place of a call, if the call has not reached the middleware.
+// end gives up the place of a call, if it has not reached the middleware or waits for input.
 func (c *connection) end(id string) {
 	c.order.Skip(adapter.Call{ID: id})
 	c.open.Delete(id)
+	c.asking.Delete(id)
+}
+
+// answer notes a response of the server.
+func (c *connection) answer(m message) {
+	id := ID(m.ID)
+	_, asked := c.asking.LoadAndDelete(id)
+	if asked && m.Result.ResultType == "input_required" {
+		c.open.Delete(id) // the call keeps its place for its repeat
+		return
+	}
+	c.end(id)
 }
 
 type reader struct {
@@ -125,7 +150,7 @@ type writer struct {
 func (w writer) Write(p []byte) (int, error) {
 	var m message
 	if json.Unmarshal(p, &m) == nil && m.Method == "" {
-		w.end(ID(m.ID))
+		w.answer(m)
 	}
 	return w.out.Write(p)
 }

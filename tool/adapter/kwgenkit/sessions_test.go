@@ -1,0 +1,35 @@
+package kwgenkit_test
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"github.com/firebase/genkit/go/ai"
+	"github.com/firebase/genkit/go/genkit"
+
+	"github.com/keywave-go/keywave/tool/adapter"
+	"github.com/keywave-go/keywave/tool/adapter/internal/scenario"
+	"github.com/keywave-go/keywave/tool/adapter/kwgenkit"
+)
+
+func TestSessions(t *testing.T) {
+	type scriptKey struct{}
+	g := genkit.Init(t.Context()) // it listens for signals, which it cannot do in virtual time
+	options := &ai.ModelOptions{Supports: &ai.ModelSupports{Tools: true, Multiturn: true}}
+	model := genkit.DefineModel(g, "test/sessions", options,
+		func(ctx context.Context, req *ai.ModelRequest, _ ai.ModelStreamCallback) (*ai.ModelResponse, error) {
+			return ctx.Value(scriptKey{}).(*script).generate(ctx, req, nil)
+		})
+	scenario.TestSessions(t, func(ctx context.Context, _ testing.TB, guard *adapter.Guard, body scenario.Body, calls []adapter.Call) string {
+		var tools []ai.ToolRef
+		for _, name := range scenario.ServiceTools {
+			run := func(ctx *ai.ToolContext, in scenario.Args) (string, error) { return body(ctx, name, in) }
+			tools = append(tools, ai.NewTool(name, name, run))
+		}
+		s := &script{calls: calls, results: make([]string, len(calls))}
+		ctx = context.WithValue(ctx, scriptKey{}, s)
+		_, err := kwgenkit.Generate(ctx, guard, g, ai.WithModel(model), ai.WithTools(tools...), ai.WithPrompt("go"))
+		return fmt.Sprint(s.results, err)
+	})
+}
