@@ -105,6 +105,15 @@ func (b Block) String() string {
 	return fmt.Sprintf("%v (%s): %s", b.By, reason, shorten(b.Detail))
 }
 
+// known returns a Block for a call that is known. That of the first call of an unnamed lane could
+// otherwise be zero, which means that the domain does not know yet.
+func (b Block) known() Block {
+	if b == (Block{}) {
+		b.By.Lane = "another lane"
+	}
+	return b
+}
+
 // FencingToken returns the [Lease.Token] of the call whose body was given ctx. A store that has seen a higher token can
 // refuse the call.
 func FencingToken(ctx context.Context) (token uint64, ok bool) {

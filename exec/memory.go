@@ -109,7 +109,7 @@ func (l *memoryLease) Blocked() (Block, bool) {
 	if !l.request.Call.Exclusive() && !by.Call.Exclusive() {
 		b.Mine, b.Other, _ = plan.Overlap(l.request.Call, by.Call)
 	}
-	return b, true
+	return b.known(), true
 }
 
 func (l *memoryLease) Release() {

@@ -86,7 +86,7 @@ func (t tenant) declared(b Block) Block {
 	}
 	if b.Mine.Key == string(t) || b.Other.Key == string(t) {
 		b.Mine, b.Other = plan.Claim{}, plan.Claim{}
-		return b
+		return b.known()
 	}
 	b.Mine.Key = strings.TrimPrefix(b.Mine.Key, string(t)+"/")
 	b.Other.Key = strings.TrimPrefix(b.Other.Key, string(t)+"/")

@@ -85,12 +85,12 @@ func TestWaitsShowTheKeysAsDeclared(t *testing.T) {
 	bothWays(t, func(t *testing.T, w way) {
 		ctx, domain := as(t.Context(), "a"), exec.In(exec.NewDomain())
 		for want, class := range map[string]plan.Call{"(write k)": plan.Writes("k"), "(exclusive)": {}} {
-			go w.one(ctx, work{class: class, body: takes(time.Second)}, domain, byTenant, exec.Name("A"))
+			go w.one(ctx, work{class: class, body: takes(time.Second)}, domain, byTenant)
 			synctest.Wait()
 			var waits []string
 			observe := exec.Observe(func(e exec.Event) { waits = append(waits, e.Wait.String()) })
 			require.NoError(t, w.one(ctx, work{class: plan.Reads("k"), body: takes(0)}, domain, byTenant, observe))
-			assert.Contains(t, waits, "call 1 of A "+want)
+			assert.Contains(t, waits, "call 1 of another lane "+want)
 		}
 	})
 }
