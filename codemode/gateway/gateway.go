@@ -2,27 +2,29 @@ package gateway
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"io"
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
+	"github.com/keywave-go/keywave/codemode"
+	"github.com/keywave-go/keywave/codemode/js"
+	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/mcp"
+	"github.com/keywave-go/keywave/tool/mcp/hub"
 )
 
 // A Config says what a client is offered.
 type Config struct {
-	// Name identifies the configuration, for example by the path of its file. A call that must run
-	// alone runs alone among the calls of its server, for all clients with the same Name.
+	// Name identifies the configuration, for example by the path of its file. Clients with the same
+	// Name share the servers that have a Transport. Others are known by their command or URL.
 	Name string
 
 	Servers []mcp.Server
 	Allow   []string // tools that programs can call although they do not only read, such as files__edit_file
 	Deny    []string // tools that programs cannot call although they only read
 
-	// Daemon is a command that calls [Serve]. It can be left out: [Run] keeps clients apart without
-	// starting it.
+	// Daemon is ignored.
+	//
+	// Deprecated: [Run] keeps clients apart without a daemon.
 	Daemon []string `json:"-"`
 
 	// Dir takes the place of the state directory of package exec/machine. Only clients with the same
@@ -39,25 +41,16 @@ type Config struct {
 
 // Run starts the servers and serves a client until it closes the connection.
 func Run(ctx context.Context, c Config, client sdk.Transport) error {
-	s, err := newSession(ctx, c)
-	if err != nil {
-		return err
+	programs := func(callable tool.Tools) (tool.Tools, error) {
+		return codemode.New(callable, js.New(), codemode.Options{})
 	}
-	if err := s.connect(client); err != nil {
-		s.end(nil)
-		return err
-	}
-	defer s.close(ctx)
-	if _, err := s.server.Connect(s.ctx, s.conn, nil); err != nil {
-		return err
-	}
-	<-s.ctx.Done()
-	if err := context.Cause(s.ctx); !errors.Is(err, io.EOF) && ctx.Err() == nil {
-		return fmt.Errorf("read from the client: %w", err)
-	}
-	return nil
+	return hub.Run(ctx, hub.Config{
+		Name: c.Name, Servers: c.Servers, Allow: c.Allow, Deny: c.Deny, Dir: c.Dir,
+		Warn: c.Warn, Inform: c.Inform, Programs: programs,
+	}, client)
 }
 
-// Serve is for programs that have a command for [Config.Daemon]. Each [Run] serves its own client,
-// so no work is left for a daemon, and Serve returns nil at once.
+// Serve returns nil at once.
+//
+// Deprecated: [Run] keeps clients apart without a daemon.
 func Serve(dir string) error { return nil }

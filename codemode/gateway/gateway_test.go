@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -73,13 +74,14 @@ func TestOtherConfigurationLosesNothing(t *testing.T) {
 	assert.Equal(t, 100, strings.Count(s.read("a"), "\n"))
 }
 
-// A tool without a rule holds up the clients of its configuration, and no others.
+// A tool without a rule holds up the clients that share its server, and no others.
 func TestToolWithoutRuleRunsAlone(t *testing.T) {
 	s := newSite(t)
 	one := s.raw()
 	messages := make(chan string, 100)
 	two := s.connect("two", listen(messages))
-	s.config.Name = "other"
+	s.config.Servers = slices.Clone(s.config.Servers)
+	s.config.Servers[0].Scope = mcp.ScopeClient
 	other := s.connect("other", nil)
 	require.NoError(t, one.call("1", "notes__alone", "b", ""))
 	s.eventually(func() bool { return s.read("b.state") == "started" })

@@ -87,7 +87,7 @@ func TestRepeatedIDAndLineThatIsNoJSON(t *testing.T) {
 	require.NoError(t, c.call("1", "notes__hang", "a", ""))
 	s.eventually(func() bool { return s.read("a.state") == "started" })
 	require.NoError(t, c.call("1", "notes__add", "b", "repeated"))
-	assert.Equal(t, `a request is dropped, because an open one has the same id: "1"`, <-warnings)
+	assert.Contains(t, c.receive(), "the same id")
 
 	for line, code := range map[string]string{
 		"hello": "-32700", `{"jsonrpc":"2.0","id":`: "-32700", "{}": "-32600", "[]": "-32600", "[7]": "-32600",
@@ -99,8 +99,10 @@ func TestRepeatedIDAndLineThatIsNoJSON(t *testing.T) {
 	c.send("\n\ufeff" + `{"jsonrpc":"2.0","id":2,"method":"ping"} `)
 	assert.JSONEq(t, `{"jsonrpc":"2.0","id":2,"result":{}}`, c.receive())
 
-	_, _ = c.Write(make([]byte, 17<<20))
-	assert.EqualError(t, <-c.ended, "read from the client: a message has more than 16777216 bytes")
+	require.NoError(t, c.call("3", "notes__add", "b", strings.Repeat("x", 17<<20)))
+	assert.Regexp(t, `"id":"3".*at most 16777216 are read`, c.receive())
+	c.Close()
+	assert.NoError(t, <-c.ended)
 	assert.Equal(t, "added", s.call(other, "notes__add", note{File: "a"}))
 	assert.Empty(t, s.read("b"))
 }

@@ -8,6 +8,9 @@ import (
 
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
+
+	"github.com/keywave-go/keywave/tool/mcp/internal/link"
+	"github.com/keywave-go/keywave/tool/mcp/internal/order"
 )
 
 // An answer is the response to a call as the server has sent it. The SDK drops the members that it
@@ -33,50 +36,67 @@ func answerOf(ctx context.Context) *answer {
 	return a
 }
 
-// offer keeps a message if it is the final response.
-func (a *answer) offer(m jsonrpc.Message) {
-	r, ok := m.(*jsonrpc.Response)
-	if !ok {
-		return
-	}
-	var result struct{ ResultType string }
-	if _ = json.Unmarshal(r.Result, &result); result.ResultType != "input_required" {
+// offer keeps a response if it ends the call.
+func (a *answer) offer(r *jsonrpc.Response) {
+	if !link.NeedsInput(r.Result) && !isLost(r.Error) {
 		a.response.Store(r)
 		a.end()
 	}
 }
 
-// A tap is a connection that gives calls their answers.
+// A tap is a connection that sees messages before the SDK changes or reorders them.
 type tap struct {
 	sdk.Connection
-	answers sync.Map // by the id of the request
+	owner     *connection
+	listeners sync.Map // a func(*jsonrpc.Response) by the id of a request
 }
 
-// withTap returns a connection with a tap, if its transport allows one. That of Streamable HTTP has
-// unexported methods that a wrapper would hide, so the roundTripper does the job there.
-func withTap(t sdk.Transport, c sdk.Connection) sdk.Connection {
+// canTap is false for the SDK's Streamable HTTP, whose unexported methods a wrapper would hide, and
+// for transports that may use it.
+func canTap(t sdk.Transport) bool {
 	switch t.(type) {
-	case *process, *sdk.SSEClientTransport, *sdk.IOTransport, *sdk.InMemoryTransport, *sdk.CommandTransport:
-		return &tap{Connection: c}
+	case *link.Transport, *sdk.SSEClientTransport, *sdk.IOTransport, *sdk.InMemoryTransport, *sdk.CommandTransport:
+		return true
 	}
-	return c
+	return false
 }
 
 func (t *tap) Write(ctx context.Context, m jsonrpc.Message) error {
-	a := answerOf(ctx)
-	if r, ok := m.(*jsonrpc.Request); ok && a != nil && r.Method == "tools/call" {
-		t.answers.Store(r.ID, a)
-		context.AfterFunc(a.awaited, func() { t.answers.Delete(r.ID) })
+	r, isRequest := m.(*jsonrpc.Request)
+	switch a := answerOf(ctx); {
+	case !isRequest:
+	case r.Method == "tools/list":
+		t.listeners.Store(r.ID, t.keepSchemas)
+	case r.Method == "tools/call" && a != nil:
+		t.listeners.Store(r.ID, a.offer)
+		context.AfterFunc(a.awaited, func() { t.listeners.Delete(r.ID) })
+		defer order.ReportSent(ctx)
 	}
 	return t.Connection.Write(ctx, m)
 }
 
-func (t *tap) Read(ctx context.Context) (jsonrpc.Message, error) {
-	m, err := t.Connection.Read(ctx)
-	if r, ok := m.(*jsonrpc.Response); ok {
-		if a, expected := t.answers.Load(r.ID); expected {
-			a.(*answer).offer(r)
-		}
+func (t *tap) keepSchemas(r *jsonrpc.Response) {
+	for _, listed := range link.Tools(r.Result) {
+		_ = listed.InputSchema.Compact()
+		t.owner.schemas.LoadOrStore(listed.Name, json.RawMessage(listed.InputSchema))
 	}
-	return m, err
+}
+
+func (t *tap) Read(ctx context.Context) (jsonrpc.Message, error) {
+	for {
+		m, err := t.Connection.Read(ctx)
+		switch m := m.(type) {
+		case *jsonrpc.Response:
+			if listener, found := t.listeners.LoadAndDelete(m.ID); found {
+				listener.(func(*jsonrpc.Response))(m)
+			}
+		case *jsonrpc.Request:
+			if m.Method == "notifications/progress" { // the SDK would let the result overtake it
+				progress := link.Member[sdk.ProgressNotificationParams](m.Params)
+				t.owner.server.report(&progress)
+				continue
+			}
+		}
+		return m, err
+	}
 }

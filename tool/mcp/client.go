@@ -3,28 +3,27 @@ package mcp
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"github.com/keywave-go/keywave/tool"
-	"github.com/keywave-go/keywave/tool/keys"
-	"github.com/keywave-go/keywave/tool/rules"
+	"github.com/keywave-go/keywave/tool/mcp/internal/claims"
 )
 
 // A Client is connected to servers and keeps their tools in a [tool.Set].
 type Client struct {
 	tools    *tool.Set
 	servers  []*server
-	refused  error        // servers that cannot be connected
-	roots    []*keys.Root // see openRoots
-	writable []rules.Use  // see writable
+	refused  error    // servers that cannot be connected
+	id       string   // for ScopeClient
+	writable []string // see writable
 
 	ctx     context.Context // until the Client is closed
 	close   context.CancelCauseFunc
@@ -33,7 +32,7 @@ type Client struct {
 
 // Connect starts to connect to servers, and adds their tools to a Set when they answer. Every Client needs a [Client.Close].
 func Connect(tools *tool.Set, servers ...Server) *Client {
-	c := &Client{tools: tools}
+	c := &Client{tools: tools, id: rand.Text()}
 	c.ctx, c.close = context.WithCancelCause(context.Background())
 	var errs []error
 	for _, description := range servers {
@@ -49,7 +48,7 @@ func Connect(tools *tool.Set, servers ...Server) *Client {
 		}
 		c.servers = append(c.servers, s)
 	}
-	c.refused, c.roots, c.writable = errors.Join(errs...), openRoots(c.servers), writable(c.servers)
+	c.refused, c.writable = errors.Join(errs...), writable(c.servers)
 	for _, s := range c.servers {
 		c.running.Go(s.run)
 	}
@@ -76,8 +75,8 @@ func (c *Client) Ready(ctx context.Context) error {
 func (c *Client) Close() {
 	c.close(errors.New("the client is closed"))
 	c.running.Wait()
-	for _, root := range c.roots {
-		root.Close()
+	for _, s := range c.servers {
+		s.claims.Close()
 	}
 }
 
@@ -91,25 +90,28 @@ type Origin struct {
 
 	// HasRule says that the rules of the server have one for the tool.
 	HasRule bool
+
+	// Immediate says that the tool stops or answers another call, so a host should not hold it back.
+	Immediate bool
 }
 
 // Origin returns where the tool with a name in the Set comes from. It reports false for tools that are not of this Client.
 func (c *Client) Origin(name string) (Origin, bool) {
+	s, origin := c.find(name)
+	return origin, s != nil
+}
+
+// find returns the server that has the tool with a name in the Set, or nil.
+func (c *Client) find(name string) (*server, Origin) {
 	for _, s := range c.servers {
 		s.mu.Lock()
 		origin, ok := s.origins[name]
 		s.mu.Unlock()
 		if ok {
-			return origin, true
+			return s, origin
 		}
 	}
-	return Origin{}, false
-}
-
-// OnlyReads reports whether a call only reads, according to its rule or a trusted hint.
-func (c *Client) OnlyReads(name string, arguments []byte) bool {
-	origin, _ := c.Origin(name)
-	return origin.OnlyReads
+	return nil, Origin{}
 }
 
 // Info returns what the server with a name has said about itself, or nil if it is not connected.
@@ -142,11 +144,10 @@ func (c *Client) Instructions() string {
 type server struct {
 	Server
 	client   *Client
-	dir      string                 // where relative paths in calls start
-	rootDir  atomic.Pointer[string] // takes the place of dir once a file server has roots
-	tried    chan struct{}          // is closed after the first attempt to connect
-	changed  chan struct{}          // gets a value when the server has changed its list of tools
-	progress sync.Map               // func(*sdk.ProgressNotificationParams) for each call that runs, by its token
+	claims   *claims.Server
+	tried    chan struct{} // is closed after the first attempt to connect
+	changed  chan struct{} // gets a value when the server has changed its list of tools
+	progress sync.Map      // func(*sdk.ProgressNotificationParams) for each call that runs, by its token
 
 	mu      sync.Mutex
 	conn    *connection       // nil: there is no connection
@@ -159,7 +160,10 @@ func newServer(c *Client, description Server) (*server, error) {
 	s.failure = errors.New("it has not answered yet")
 	s.Timeout = cmp.Or(s.Timeout, 10*time.Minute)
 	s.Log = cmp.Or(s.Log, slog.New(slog.DiscardHandler)).With("server", s.Name)
-	return s, cmp.Or(s.check(), s.recognize())
+	if err := s.check(); err != nil {
+		return s, err
+	}
+	return s, s.openClaims()
 }
 
 // connected returns the connection, or why there is none.

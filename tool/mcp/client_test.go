@@ -182,7 +182,8 @@ func TestNoAnswer(t *testing.T) {
 		assert.Equal(t, "notifications/cancelled", s.methods()[len(s.methods())-1])
 
 		began = time.Now()
-		assert.Equal(t, "the server script has sent neither a result nor progress for 10m0s", run(t, tools, "script__wait"))
+		assert.Equal(t, "the server script has sent neither a result nor progress for 10m0s: "+
+			"it may have had an effect, check before you try again", run(t, tools, "script__wait"))
 		assert.Equal(t, 10*time.Minute, time.Since(began))
 
 		text := make(chan string, 1)

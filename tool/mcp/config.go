@@ -11,6 +11,7 @@ import (
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
+	"github.com/keywave-go/keywave/tool/mcp/internal/claims"
 	"github.com/keywave-go/keywave/tool/rules"
 )
 
@@ -55,10 +56,27 @@ type Server struct {
 	// Roots is called when the server asks where it should work. Nil: it cannot ask.
 	Roots func(ctx context.Context) ([]Root, error) `json:"-"`
 
-	// CancelWait is how long a cancelled call keeps its claims and waits for the server's answer,
-	// unless its tool only reads. Many servers send none, and over Streamable HTTP none can come.
+	// CancelWait is how long a change keeps its claims when its outcome is unknown: after a cancel,
+	// the Timeout or a lost connection. The call returns earlier if the server answers or its process
+	// ends. With zero it returns at once, and the next call can overlap the rest of it.
 	CancelWait time.Duration
+
+	// Scope says who shares the state of the server. Empty stands for [ScopeMachine].
+	Scope Scope
 }
+
+// DefaultCancelWait is the [Server.CancelWait] that keywave's commands use.
+const DefaultCancelWait = 30 * time.Second
+
+// A Scope says which clients share the state of a server, and so wait for each other in a common
+// domain. It also applies to the keys in the server's rules. Paths and URLs count everywhere.
+type Scope string
+
+const (
+	ScopeMachine   Scope = "machine"   // all clients with the same command or URL
+	ScopeDirectory Scope = "directory" // those of them that have the same working directory
+	ScopeClient    Scope = "client"    // no other client
+)
 
 // check returns what is wrong with a Server.
 func (s *Server) check() error {
@@ -70,7 +88,7 @@ func (s *Server) check() error {
 	case !slices.Contains([]string{"", "stdio", "http", "streamable-http", "streamableHttp", "sse"}, s.Type):
 		return fmt.Errorf("type %q is not supported: want stdio, http or sse", s.Type)
 	}
-	return nil
+	return claims.Scope(s.Scope).Check()
 }
 
 // ReadConfig reads the servers from the file in which an MCP client keeps them. They come in the order of their names, without
@@ -98,14 +116,15 @@ func ReadConfigIn(dir, file string) (servers []Server, warnings []string, err er
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(c.entries)) {
 		e := entry{config: c, server: Server{Name: name, Dir: dir}}
-		if !c.switches.serverIsOn(name) || !e.read(c.entries[name]) && e.err == nil {
+		if !c.switches.serverIsOn(name) {
 			continue
 		}
+		isOn := e.read(c.entries[name])
 		if e.err != nil {
 			errs = append(errs, fmt.Errorf("%s: server %q: %w", file, name, e.err))
 			continue
 		}
-		if !c.switches.permits(&e.server) {
+		if !isOn || !c.switches.permits(&e.server) {
 			continue
 		}
 		servers = append(servers, e.server)

@@ -5,12 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
-	"strings"
+	"sync"
 	"time"
 
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
+
+	"github.com/keywave-go/keywave/tool/mcp/internal/link"
 )
 
 const (
@@ -24,15 +25,16 @@ const (
 // A connection is a session with a server, or an attempt at one.
 type connection struct {
 	*sdk.ClientSession
-	client    *sdk.Client
-	transport sdk.Transport
-	web       roundTripper
+	server  *server
+	client  *sdk.Client
+	process *process     // nil without a Command
+	remote  *link.Remote // nil without a URL
+	tapped  bool
+	schemas sync.Map // the json.RawMessage of each tool, while the list is read
 
 	ctx context.Context // until it ends
 	end context.CancelCauseFunc
 
-	expired  context.Context // is done when the server no longer knows the session
-	expire   context.CancelFunc
 	replaced chan struct{} // closed when there is another connection, or none
 }
 
@@ -44,11 +46,7 @@ func (s *server) run() {
 		c, err := s.connect()
 		if err == nil {
 			s.setConnected(c, nil)
-			if err = s.follow(c); err == nil {
-				s.client.running.Go(c.retire)
-				continue
-			}
-			err = c.close(err)
+			err = c.close(s.follow(c))
 		}
 		if ctx.Err() != nil {
 			break
@@ -68,42 +66,21 @@ func (s *server) run() {
 	_ = s.replace(nil, nil)
 }
 
-// A protocol is a way to begin a session.
-type protocol struct {
-	version string // empty: the latest, which begins with server/discover
-	sse     bool
-}
-
 // lastInitialize is the last version of the protocol that begins with initialize.
 const lastInitialize = "2025-11-25"
 
-// protocols returns what to try. initialize comes first: a server that is too new for it says so at
-// once, but servers on older SDKs exit or fall silent at server/discover, and silence cannot be
-// told from a slow start.
-func (s *server) protocols() []protocol {
-	usual, latest, sse := protocol{version: lastInitialize}, protocol{}, protocol{lastInitialize, true}
-	switch {
-	case s.URL == "":
-		return []protocol{usual, latest}
-	case s.Type == "sse" || s.Type == "" && strings.HasSuffix(s.URL, "/sse"):
-		return []protocol{sse, usual, latest}
-	}
-	return []protocol{usual, latest, sse}
-}
-
-// connect connects with the first protocol that the server accepts.
+// connect tries initialize first. A server that is too new for it says so at once, but servers on
+// older SDKs exit or fall silent at server/discover, and silence cannot be told from a slow start.
 func (s *server) connect() (_ *connection, first error) {
-	for _, p := range s.protocols() {
-		c, err := s.open(p)
+	const latest = "" // which begins with server/discover
+	for _, version := range []string{lastInitialize, latest} {
+		c, err := s.open(version)
 		if err == nil {
 			return c, nil
 		}
-		answer, answered := errors.AsType[*jsonrpc.Error](err)
-		// A server on the Go SDK 1.8 that has only the latest protocol refuses the second request.
-		next := c.web.wantsOtherProtocol() || err == errStateless ||
-			c.ClientSession == nil && (answered && answer.Code != undelivered || !p.sse && c.web.badRequest.Load())
+		tryNext := c.wantsOtherVersion(err)
 		explained := c.close(err)
-		if !next {
+		if !tryNext {
 			return nil, explained
 		}
 		if err != errStateless {
@@ -113,30 +90,39 @@ func (s *server) connect() (_ *connection, first error) {
 	return nil, first
 }
 
+func (c *connection) wantsOtherVersion(err error) bool {
+	// Without a session, a server with only the latest protocol can refuse a later request instead.
+	sessionless := c.remote != nil && !c.remote.HasSession()
+	if failure := failureOf(err); failure != nil {
+		return failure.WantsOtherProtocol() && (sessionless || c.remote == nil)
+	}
+	_, answered := errors.AsType[*jsonrpc.Error](err)
+	return err == errStateless || answered && !isLost(err) && (c.ClientSession == nil || sessionless)
+}
+
 // errStateless: without a session, only the latest protocol tells of changes to the list of tools.
 var errStateless = errors.New("it has no sessions")
 
 // open begins a session and reads the list of tools. The connection must also be closed after an
 // error.
-func (s *server) open(p protocol) (c *connection, err error) {
-	c = &connection{client: s.newClient(), web: roundTripper{server: s}, replaced: make(chan struct{})}
+func (s *server) open(version string) (c *connection, err error) {
+	c = &connection{server: s, client: s.newClient(), replaced: make(chan struct{})}
 	c.ctx, c.end = context.WithCancelCause(s.client.ctx)
-	c.expired, c.expire = context.WithCancel(context.Background())
 	defer time.AfterFunc(startTime, func() { c.end(fmt.Errorf("it has not answered within %v", startTime)) }).Stop()
-	transport, err := s.transport(c, p)
+	transport, err := c.openTransport()
 	if err != nil {
 		return c, err
 	}
-	c.transport = transport
-	c.ClientSession, err = c.client.Connect(c.ctx, &closing{transport, c.ctx}, &sdk.ClientSessionOptions{ProtocolVersion: p.version})
+	c.tapped = canTap(transport)
+	c.ClientSession, err = c.client.Connect(c.ctx, &closing{transport, c}, &sdk.ClientSessionOptions{ProtocolVersion: version})
 	if err != nil {
 		return c, err
 	}
-	if r := c.InitializeResult(); s.URL != "" && !p.sse && c.ID() == "" && r.ProtocolVersion == p.version &&
+	if r := c.InitializeResult(); c.remote != nil && !c.remote.HasSession() && r.ProtocolVersion == version &&
 		r.Capabilities != nil && r.Capabilities.Tools != nil && r.Capabilities.Tools.ListChanged {
 		return c, errStateless
 	}
-	return c, s.refresh(c.ctx, c.ClientSession)
+	return c, s.refresh(c.ctx, c)
 }
 
 // close ends the connection because of an error, and returns the error as a user should read it.
@@ -146,49 +132,26 @@ func (c *connection) close(err error) error {
 	if c.ClientSession != nil {
 		c.Close()
 	}
-	if p, ok := c.transport.(*process); ok {
-		return p.explain(err)
+	if failure := failureOf(err); failure != nil {
+		err = errors.New(failure.Cause)
 	}
-	if why, ok := errors.AsType[refusal](err); ok {
-		err = why
-	}
-	if c.web.server.URL != "" {
-		return errors.New(address.ReplaceAllString(err.Error(), "$1/…"))
+	if c.process != nil {
+		return c.process.explain(err)
 	}
 	return err
 }
 
-// address finds the URLs in an error. Many servers get their key in the path or the query.
-var address = regexp.MustCompile(`(https?://[^/?\s"]+)[^\s"]*`)
-
-// retire closes an expired connection when the calls on their way have had time for their own
-// refusal. Without it, they could not be sent again.
-func (c *connection) retire() {
-	select {
-	case <-time.After(startTime):
-	case <-c.ctx.Done():
-	}
-	_ = c.close(errExpired)
-}
-
-// follow keeps the tools of the server up to date until the connection ends. It returns nil if the
-// session has expired.
+// follow keeps the tools of the server up to date, and returns why the connection has ended.
 func (s *server) follow(c *connection) error {
-	began, ended := time.Now(), make(chan error, 1)
+	ended := make(chan error, 1)
 	go func() { ended <- c.Wait() }()
 	for {
 		select {
-		case <-c.expired.Done():
-			return nil
 		case err := <-ended:
-			if errors.Is(err, sdk.ErrSessionMissing) && time.Since(began) > firstPause {
-				c.expire()
-				return nil
-			}
 			return cmp.Or(err, sdk.ErrConnectionClosed)
 		case <-s.changed:
 			limited, cancel := context.WithTimeout(c.ctx, startTime)
-			if err := s.refresh(limited, c.ClientSession); err != nil {
+			if err := s.refresh(limited, c); err != nil {
 				s.Log.Warn("its new list of tools cannot be used, the old one stays", "error", err)
 			}
 			cancel()

@@ -223,13 +223,21 @@ func (s *Server) declare(data jsontext.Value) (err error) {
 		TrustHints bool           `json:"trustHints"`
 		Isolated   bool           `json:"isolated"`
 		Timeout    string         `json:"timeout"` // such as 30m
+		CancelWait string         `json:"cancelWait"`
+		Scope      Scope          `json:"scope"`
 	}
 	if err := json.Unmarshal(data, &member, json.RejectUnknownMembers(true)); err != nil {
 		return fmt.Errorf("keywave: %w", err)
 	}
-	s.TrustHints, s.Isolated = member.TrustHints, member.Isolated
+	s.TrustHints, s.Isolated, s.Scope = member.TrustHints, member.Isolated, member.Scope
 	if s.Timeout, err = time.ParseDuration(cmp.Or(member.Timeout, s.Timeout.String())); err != nil {
 		return fmt.Errorf("keywave: %w", err)
+	}
+	if member.CancelWait != "" {
+		s.CancelWait, err = time.ParseDuration(member.CancelWait)
+		if err != nil || s.CancelWait <= 0 {
+			return fmt.Errorf(`keywave: cancelWait is %q: want a time above zero, such as "30s"`, member.CancelWait)
+		}
 	}
 	var known string
 	switch {

@@ -1,7 +1,6 @@
 package mcp
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -12,12 +11,11 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"github.com/keywave-go/keywave/exec/machine"
-	"github.com/keywave-go/keywave/tool/internal/group"
+	"github.com/keywave-go/keywave/tool/mcp/internal/link"
 )
 
 // environment has the variables that programs need. They get no others of this process, because API keys are among them.
@@ -28,40 +26,33 @@ var environment = regexp.MustCompile(`(?i)^(` +
 	`APPDATA|LOCALAPPDATA|PROGRAMDATA|PROGRAMFILES(\(X86\))?|USERPROFILE|` + // Windows
 	`HOMEDRIVE|HOMEPATH|SYSTEMDRIVE|SYSTEMROOT|WINDIR|COMSPEC|PATHEXT)=`)
 
-// grace is how long a server has to end after its input was closed, and again after it was asked to end.
-const grace = 2 * time.Second
-
-// A process is the transport to a server that was started for it. The CommandTransport of the SDK does not end what the server has
-// started, such as the program behind npx, and breaks off if a server prints anything but messages.
+// A process is a server that was started for a connection.
 type process struct {
-	sdk.IOTransport
+	link.Process
 	cmd    *exec.Cmd
 	stderr lastText
-	end    func() // closes the input and waits for the end
 }
 
 func startProcess(s *server) (*process, error) {
 	cmd := exec.Command(s.Command, s.Args...)
 	p := &process{cmd: cmd, stderr: lastText{log: s.Log}}
-	cmd.Dir, cmd.Stderr, cmd.WaitDelay = s.Dir, &p.stderr, grace
+	cmd.Dir, cmd.Stderr = s.Dir, &p.stderr
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return !environment.MatchString(v) })
 	cmd.Env = append(cmd.Env, machine.Env()...)
 	for name, value := range s.Env {
 		cmd.Env = append(cmd.Env, name+"="+value)
 	}
-	started, err := group.StartServer(cmd, group.Detached)
+	started, err := link.Start(cmd)
 	if err != nil {
 		return nil, err
 	}
-	p.end = func() { started.End() }
-	messages := &messages{from: bufio.NewReaderSize(started, 64<<10), close: p.end, onlyJSON: true, log: s.Log, progress: s.report}
-	p.IOTransport = sdk.IOTransport{Reader: messages, Writer: started, MaxLineLength: 2 * maxMessage}
+	p.Process = started
 	return p, nil
 }
 
 // explain adds how the process has ended, and what it has written last to its standard error.
 func (p *process) explain(err error) error {
-	p.end()
+	_ = p.End()
 	if ended(err) {
 		err = errors.New("it has ended")
 	}
@@ -74,7 +65,7 @@ func (p *process) explain(err error) error {
 
 // ended reports whether an error says that the connection has ended.
 func ended(err error) bool {
-	return errors.Is(err, sdk.ErrConnectionClosed) || errors.Is(err, os.ErrClosed) ||
+	return errors.Is(err, sdk.ErrConnectionClosed) || errors.Is(err, os.ErrClosed) || errors.Is(err, link.ErrStalled) ||
 		errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.EPIPE)
 }
 

@@ -4,9 +4,6 @@ package mcp
 
 import (
 	"context"
-	"net/url"
-	"path/filepath"
-	"strings"
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 )
@@ -47,32 +44,9 @@ func (s *server) answerRoots(next sdk.MethodHandler) sdk.MethodHandler {
 		}
 		result := &sdk.ListRootsResult{Roots: []*sdk.Root{}}
 		for _, root := range roots {
+			s.claims.AddRoot(root.URI)
 			result.Roots = append(result.Roots, &sdk.Root{URI: root.URI, Name: root.Name})
-		}
-		if _, isFilesystem := s.Rules["list_allowed_directories"]; isFilesystem && len(roots) > 0 {
-			s.rootDir.Store(new(dirOf(roots)))
 		}
 		return result, nil
 	}
-}
-
-// dirOf returns where the relative paths of a file server with these roots start, if that is
-// certain.
-func dirOf(roots []Root) string {
-	u, err := url.Parse(roots[0].URI)
-	if err != nil || len(roots) > 1 || u.Scheme != "file" || u.Host != "" {
-		return ""
-	}
-	if drive := strings.TrimPrefix(u.Path, "/"); filepath.VolumeName(drive) != "" {
-		return filepath.FromSlash(drive)
-	}
-	return u.Path
-}
-
-// paths returns what classifies the paths in calls at present.
-func (s *server) paths() paths {
-	if dir := s.rootDir.Load(); dir != nil {
-		return paths{*dir, s.client.roots}
-	}
-	return paths{s.dir, s.client.roots}
 }

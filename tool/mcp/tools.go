@@ -14,7 +14,6 @@ import (
 
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
-	"github.com/keywave-go/keywave/tool/rules"
 )
 
 // Bounds for the list of tools of a server.
@@ -24,19 +23,20 @@ const (
 )
 
 // refresh reads the list of tools of the server and replaces those in the Set. After an error, the old ones stay.
-func (s *server) refresh(ctx context.Context, session *sdk.ClientSession) error {
+func (s *server) refresh(ctx context.Context, c *connection) error {
 	var tools []*tool.Tool
 	origins := map[string]Origin{}
 	size := 0
-	for t, err := range session.Tools(ctx, nil) {
+	defer c.schemas.Clear()
+	for t, err := range c.Tools(ctx, nil) {
 		if err != nil {
 			return fmt.Errorf("list its tools: %w", err)
 		}
 		if s.Offers != nil && !s.Offers(t.Name) {
 			continue
 		}
-		name, rules := s.toolName(t.Name), s.rules(t)
-		defined, err := s.define(name, t, rules)
+		name := s.toolName(t.Name)
+		defined, err := s.define(name, t, c.inputSchema(t))
 		if _, taken := origins[name]; taken {
 			err = tool.ErrDuplicate
 		}
@@ -45,8 +45,7 @@ func (s *server) refresh(ctx context.Context, session *sdk.ClientSession) error 
 			continue
 		}
 		tools = append(tools, defined)
-		_, hasRule := s.Rules.Find(t.Name)
-		origins[name] = Origin{Server: s.Name, Tool: t, OnlyReads: rules.OnlyReads(t.Name), HasRule: hasRule}
+		origins[name] = s.origin(t)
 		size += len(defined.Description) + len(defined.Parameters) + len(defined.Output)
 		if len(tools) > maxTools || size > maxDefinitions {
 			return fmt.Errorf("it has too many tools: at most %d are accepted, with %d MB", maxTools, maxDefinitions>>20)
@@ -87,24 +86,32 @@ func (s *server) toolName(name string) string {
 	return full[:min(len(full), maxName-len(hash))] + hash
 }
 
-// define returns the tool that calls a tool of the server.
-func (s *server) define(name string, t *sdk.Tool, r rules.Rules) (*tool.Tool, error) {
-	schema := map[string]any{}
+// inputSchema returns the schema of a tool's arguments, if possible as the server has written it:
+// models follow the order of the properties, which the SDK loses.
+func (c *connection) inputSchema(t *sdk.Tool) json.RawMessage {
 	given, _ := t.InputSchema.(map[string]any)
-	maps.Copy(schema, given)
-	schema["type"] = "object" // providers accept no other type
-	parameters, err := json.Marshal(schema)
-	if err != nil {
-		return nil, err
+	if written, found := c.schemas.Load(t.Name); found && given["type"] == "object" {
+		return written.(json.RawMessage)
 	}
+	schema := map[string]any{}
+	maps.Copy(schema, given)
+	schema["type"] = "object"          // providers accept no other type
+	encoded, _ := json.Marshal(schema) // it was decoded from JSON
+	return encoded
+}
+
+// define returns the tool that calls a tool of the server.
+func (s *server) define(name string, t *sdk.Tool, parameters json.RawMessage) (*tool.Tool, error) {
+	hinted, trusted := s.hintedTool(t), s.trustedTool(t)
 	spec := tool.Spec[json.RawMessage, tool.Result]{
 		Name: name, Description: t.Description, Parameters: parameters,
-		ReadOnly: r.OnlyReads(t.Name) || r[t.Name].Free && len(r[t.Name].Writes) == 0,
+		// No other call depends on a free one either.
+		ReadOnly: hinted.OnlyReads || hinted.Rule.Free,
 		Classify: func(arguments json.RawMessage) (plan.Call, error) {
-			return r.Classify(t.Name, s.paths())(arguments)
+			return s.classify(trusted, arguments), nil
 		},
 		Run: func(ctx context.Context, arguments json.RawMessage) (tool.Result, error) {
-			return s.call(ctx, t.Name, arguments)
+			return s.call(ctx, t, arguments)
 		},
 	}
 	defined, err := tool.New(spec)
@@ -116,38 +123,4 @@ func (s *server) define(name string, t *sdk.Tool, r rules.Rules) (*tool.Tool, er
 		defined.Output, err = json.Marshal(t.OutputSchema)
 	}
 	return defined, err
-}
-
-// rules returns the rule for a tool. If the operator has given none, it follows from what the Server says about all its tools.
-func (s *server) rules(t *sdk.Tool) rules.Rules {
-	rule, found := s.Rules.Find(t.Name)
-	own := []rules.Use{{Key: "mcp/" + strings.TrimSuffix(s.prefix(), "__")}}
-	onlyReads := s.TrustHints && t.Annotations != nil && t.Annotations.ReadOnlyHint
-	switch {
-	case found && s.Isolated && len(rule.Reads)+len(rule.Writes) > 0:
-		rule.Reads = slices.Concat(rule.Reads, own) // keeps the calls apart from those of tools without a rule
-	case found:
-	case onlyReads && s.Isolated:
-		rule.Reads = own
-	case onlyReads:
-		rule.Reads = s.client.writable
-	case s.Isolated:
-		rule.Writes = own
-	}
-	return rules.Rules{t.Name: rule} // calls of the zero Rule run alone
-}
-
-// writable returns the keys that tools of the servers can write. A call that only reads, but does not say what, reads all of them.
-func writable(servers []*server) []rules.Use {
-	all := []rules.Use{{Key: "file"}, {Key: "url"}, {Key: "mcp"}}
-	for _, s := range servers {
-		for _, rule := range s.Rules {
-			for _, use := range rule.Writes {
-				if key := (rules.Use{Key: use.Key}); key.Key != "" && !slices.Contains(all, key) {
-					all = append(all, key)
-				}
-			}
-		}
-	}
-	return all
 }

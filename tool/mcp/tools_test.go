@@ -415,8 +415,10 @@ func TestHTTP(t *testing.T) {
 		_, _, err = start(t, web)
 		assert.ErrorContains(t, err, "Unauthorized")
 	}
-	_, _, err := start(t, mcp.Server{Name: "web", URL: "http://127.0.0.1:1"})
-	assert.ErrorContains(t, err, "connection refused")
+	closed := httptest.NewServer(nil)
+	closed.Close()
+	_, _, err := start(t, mcp.Server{Name: "web", URL: closed.URL})
+	assert.ErrorContains(t, err, "refused")
 }
 
 func TestFailedReadSkipsNoChange(t *testing.T) {

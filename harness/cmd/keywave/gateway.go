@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
@@ -25,9 +27,10 @@ type gatewayCommand struct {
 	Daemon bool     `hidden:"" help:"End at once: clients are kept apart without a daemon."`
 }
 
-func (c *gatewayCommand) serve(ctx context.Context) error {
+// serve gives the scope and the wait to the servers whose entries have none.
+func (c *gatewayCommand) serve(ctx context.Context, scope mcp.Scope, cancelWait time.Duration) error {
 	if c.Daemon {
-		return gateway.Serve(c.Dir)
+		return nil
 	}
 	if c.Config == "" {
 		return errors.New("--config is missing: name the file with the servers; see keywave mcp --help")
@@ -56,6 +59,10 @@ func (c *gatewayCommand) serve(ctx context.Context) error {
 	})
 	if len(servers) == 0 {
 		return fmt.Errorf("there is no server in %s that can be used", c.Config)
+	}
+	for i := range servers {
+		servers[i].Scope = cmp.Or(servers[i].Scope, scope)
+		servers[i].CancelWait = cmp.Or(servers[i].CancelWait, cancelWait)
 	}
 	name, err := filepath.Abs(c.Config)
 	if err != nil {

@@ -5,6 +5,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -75,6 +77,8 @@ func callText(t *testing.T, c *sdk.ClientSession, name string, arguments any) st
 func TestMCPOffersTheToolsOfServers(t *testing.T) {
 	self, err := os.Executable()
 	require.NoError(t, err)
+	web := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	defer web.Close()
 	use := []any{map[string]string{"key": "count"}}
 	config := writeConfig(t, map[string]any{
 		"counter": map[string]any{
@@ -84,7 +88,7 @@ func TestMCPOffersTheToolsOfServers(t *testing.T) {
 		"keywave": map[string]any{"command": "/usr/local/bin/keywave", "args": []string{"mcp", "--config", "mcp.json"}},
 		"npx":     map[string]any{"command": "env", "args": []string{"A=b", "keywave", "mcp", "--config", "mcp.json"}},
 		"shell":   map[string]any{"command": "sh", "args": []string{"-c", "exec keywave mcp --config mcp.json"}},
-		"web":     map[string]any{"url": "http://127.0.0.1:1/mcp"},
+		"web":     map[string]any{"url": web.URL + "/mcp"},
 		"missing": map[string]any{"command": "there-is-no-such-command"},
 	})
 	dir := t.TempDir()
@@ -106,7 +110,7 @@ func TestMCPOffersTheToolsOfServers(t *testing.T) {
 		assert.Contains(t, stderr.String(), fmt.Sprintf("server %q is left out", name))
 	}
 	assert.Contains(t, stderr.String(), "there-is-no-such-command")
-	assert.Contains(t, stderr.String(), "127.0.0.1:1")
+	assert.Contains(t, stderr.String(), web.URL)
 	assert.Equal(t, "20", callText(t, clients[1], "run_code", program), "the other client goes on")
 }
 

@@ -12,8 +12,8 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/keywave-go/keywave/harness/internal/command"
-	"github.com/keywave-go/keywave/harness/internal/relay"
 	"github.com/keywave-go/keywave/harness/internal/screen"
+	"github.com/keywave-go/keywave/tool/mcp/relay"
 )
 
 type commandLine struct {

@@ -6,14 +6,16 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/signal"
 	"regexp"
 	"strings"
+	"syscall"
 	"text/tabwriter"
+	"time"
 
-	"github.com/keywave-go/keywave/exec"
-	"github.com/keywave-go/keywave/exec/machine"
 	"github.com/keywave-go/keywave/harness/internal/command"
-	"github.com/keywave-go/keywave/harness/internal/relay"
+	"github.com/keywave-go/keywave/tool/mcp"
+	"github.com/keywave-go/keywave/tool/mcp/relay"
 	"github.com/keywave-go/keywave/tool/rules"
 )
 
@@ -23,6 +25,9 @@ type mcpCommand struct {
 	Header  []string `sep:"none" placeholder:"H" help:"Header for --url, as 'Name: value'."`
 	Rules   string   `placeholder:"FILE" help:"Rules that say what the tools read and write."`
 	Explain bool     `help:"Print how each tool is classified and why, and exit."`
+
+	Scope      mcp.Scope     `enum:"client,directory,machine" default:"machine" placeholder:"WHO" help:"Who shares the server: client, directory or machine."`
+	CancelWait time.Duration `hidden:"" default:"30s" help:"How long calls wait for a cancelled change."`
 
 	Gateway gatewayCommand `embed:""`
 }
@@ -41,17 +46,25 @@ func (c *mcpCommand) Run(out output) error {
 	}
 	if len(c.Command) == 0 && c.URL == "" {
 		// Only this form ends at a signal. The relay leaves that to its server.
-		return c.Gateway.serve(command.UntilSignal(context.Background()))
+		return c.Gateway.serve(command.UntilSignal(context.Background()), c.Scope, c.CancelWait)
 	}
-	server, tools, err := c.open()
+	config, err := c.relayConfig()
 	if err != nil {
 		return err
 	}
-	if c.Explain {
-		return explainTools(out, server, tools)
+	// With SIGPIPE caught, the server ends in order when the client has gone.
+	brokenPipes, signals := make(chan os.Signal, 1), make(chan os.Signal, 8)
+	signal.Notify(brokenPipes, syscall.SIGPIPE)
+	defer signal.Stop(brokenPipes)
+	if len(c.Command) > 0 {
+		signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT)
+		defer signal.Stop(signals)
+		config.Signals = signals
 	}
-	r := relay.Relay{Server: server, Tools: tools, Domain: serverDomain(tools.Key), Warn: warnClient}
-	return r.Run(os.Stdin, os.Stdout)
+	if c.Explain {
+		return explainTools(out, config)
+	}
+	return relay.Run(context.Background(), config, os.Stdin, os.Stdout)
 }
 
 func (c *mcpCommand) check() error {
@@ -68,32 +81,19 @@ func (c *mcpCommand) check() error {
 		return errors.New("--rules and --explain need a command or --url")
 	case len(c.Header) > 0 && c.URL == "":
 		return errors.New("--header needs --url")
+	case c.CancelWait <= 0:
+		return errors.New("--cancel-wait must be above zero")
 	}
 	return nil
 }
 
-func (c *mcpCommand) open() (server relay.Server, tools *relay.Tools, err error) {
-	var given rules.Rules
-	if c.Rules != "" {
-		if given, err = rules.ReadFile(c.Rules); err != nil {
-			return nil, nil, err
-		}
+func (c *mcpCommand) relayConfig() (config relay.Config, err error) {
+	config = relay.Config{Command: c.Command, URL: c.URL, Scope: c.Scope, CancelWait: c.CancelWait, Warn: warnClient}
+	config.Header, err = parseHeaders(c.Header)
+	if err == nil && c.Rules != "" {
+		config.Rules, err = rules.ReadFile(c.Rules)
 	}
-	if c.URL == "" {
-		tools = relay.CommandTools(c.Command, given)
-		server, err = relay.Start(c.Command)
-		return server, tools, err
-	}
-	header, err := parseHeaders(c.Header)
-	if err != nil {
-		return nil, nil, err
-	}
-	warn := warnClient
-	if c.Explain {
-		warn = func(string) {} // the error says it
-	}
-	server, err = relay.Dial(c.URL, header, warn)
-	return server, relay.RemoteTools(c.URL, given), err
+	return config, err
 }
 
 var (
@@ -120,21 +120,11 @@ func parseHeaders(lines []string) (header http.Header, err error) {
 	return header, err
 }
 
-// serverDomain does not fail where a client starts servers without the right to write.
-func serverDomain(key string) exec.Domain {
-	domain, err := machine.Open(machine.Scope(key), machine.Fallback(warnClient))
-	if err != nil {
-		warnClient("calls are not kept apart from those of other clients: " + err.Error())
-		return exec.NewDomain()
-	}
-	return domain
-}
-
 // warnClient writes to standard error, which clients keep in their logs.
 func warnClient(problem string) { fmt.Fprintln(os.Stderr, "keywave:", command.Line(problem)) }
 
-func explainTools(out output, server relay.Server, tools *relay.Tools) error {
-	all, err := relay.Explain(server, tools, warnClient)
+func explainTools(out output, config relay.Config) error {
+	all, err := relay.Explain(context.Background(), config)
 	if err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ func TestPublishedConformanceSuite(t *testing.T) {
 	direct, report := passed(url)
 	require.GreaterOrEqual(t, len(direct), 30, report)
 	for _, args := range [][]string{{"--", server}, {"--url", url}} {
-		front := httptest.NewServer(&bridge{t: t, args: args})
+		front := httptest.NewServer(&bridge{t: t, command: func() *exec.Cmd { return relayCommand(t, args...) }})
 		relayed, report := passed(front.URL)
 		front.Close()
 		t.Logf("%d scenarios pass directly, and %d through keywave mcp %s", len(direct), len(relayed), args[0])
@@ -68,7 +68,7 @@ func serveOnFreePort(t *testing.T, server string) (url string) {
 // two scenarios about HTTP itself (DNS rebinding, several streams) mostly test the bridge.
 type bridge struct {
 	t        *testing.T
-	args     []string
+	command  func() *exec.Cmd
 	sessions sync.Map
 }
 
@@ -79,7 +79,7 @@ type bridged struct {
 }
 
 func (b *bridge) start() (id string) {
-	cmd := relayCommand(b.t, b.args...)
+	cmd := b.command()
 	input, _ := cmd.StdinPipe()
 	output, _ := cmd.StdoutPipe()
 	assert.NoError(b.t, cmd.Start())

@@ -8,6 +8,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -140,6 +141,68 @@ func TestPublishedServerLosesNoEdit(t *testing.T) {
 
 	_, err := callWith(t.Context(), relayed1, "write_file", fmt.Sprintf(`{"path": %q, "content": ""}`, outer+"/a"))
 	assert.ErrorContains(t, err, "Access denied", "the server keeps to the roots of the client")
+}
+
+// TestPublishedServerLosesNoEdit has the control without keywave.
+func TestPublishedServerInEveryPairOfForms(t *testing.T) {
+	program, home, stateDir := published(t, "mcp-server-filesystem"), t.TempDir(), t.TempDir()
+	local := serverEntry{command: []string{program, home}, home: home}
+	web := httptest.NewServer(&bridge{t: t, command: func() *exec.Cmd {
+		cmd := exec.Command(program, home)
+		cmd.Env = append(os.Environ(), "HOME="+home)
+		return cmd
+	}})
+	t.Cleanup(web.Close)
+	remote := serverEntry{url: web.URL, home: home, rules: `{"edit_file": {"writes": [{"path": "path"}]}}`}
+	names := []string{"--", "--url", "--config", "agent"}
+	startAll := func() []*formClient {
+		return []*formClient{
+			startForm(t, relayForm, local, stateDir, formOptions{}),
+			startForm(t, relayForm, remote, stateDir, formOptions{}),
+			startForm(t, configForm, local, stateDir, formOptions{}),
+			startForm(t, agentForm, local, stateDir, formOptions{}),
+		}
+	}
+	ones, twos, file := startAll(), startAll(), filepath.Join(home, "file")
+	for i := range ones {
+		for j := i; j < len(twos); j++ {
+			for _, path := range []string{file, "file", "~/file"} {
+				lost := lostEdits(t, file, path, ones[i], twos[j])
+				t.Logf("%s beside %s, with the path %s: %d of 200 edits are lost", names[i], names[j], path, lost)
+				assert.Zero(t, lost)
+			}
+		}
+	}
+}
+
+// lostEdits lets each client make 100 edits of a file at once. Every fourth has the absolute path,
+// so that the spellings also meet.
+func lostEdits(t *testing.T, file, path string, clients ...*formClient) int {
+	const edit = `edit_file {"path": %q, "edits": [{"oldText": %q, "newText": "new"}]}`
+	var text []byte
+	messages := make([][]string, len(clients))
+	for n := range clients {
+		for i := range 100 {
+			line, spelling := fmt.Sprintf("old %d.%d.", n, i), path
+			if i%4 == n {
+				spelling = file
+			}
+			text = fmt.Appendln(text, line)
+			messages[n] = append(messages[n], fmt.Sprintf(edit, spelling, line))
+		}
+	}
+	require.NoError(t, os.WriteFile(file, text, 0o600))
+	for n, c := range clients {
+		c.send(messages[n]...)
+	}
+	for n, c := range clients {
+		for range messages[n] {
+			require.Contains(t, receiveSoon(t, c.received), "+new")
+		}
+	}
+	text, err := os.ReadFile(file)
+	require.NoError(t, err)
+	return strings.Count(string(text), "old")
 }
 
 // Each edit needs the one before it, and all calls are sent before the first answer.

@@ -1,0 +1,192 @@
+package claims
+
+import (
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/keys"
+)
+
+// maxDirectories bounds the open directories of a server whose client keeps changing its roots.
+const maxDirectories = 128
+
+// directories are where a server's relative paths can start. Only the server knows which of them
+// it takes, so such a path is claimed in each. They implement rules.Paths.
+type directories struct {
+	mu        sync.Mutex
+	bases     []string
+	fallback  []string // counts while there are no bases
+	uncertain bool     // a relative path can also start somewhere else
+
+	// A root is opened when a path first needs it, because that can create a file for a moment.
+	roots map[string]*keys.Root // by directory; nil after close
+}
+
+// findDirectories begins with the directories in the command, and the one where it starts.
+func (s *Server) findDirectories() {
+	c, d := s.config, &s.dirs
+	d.roots, d.uncertain = map[string]*keys.Root{}, runsElsewhere(c.Command)
+	if c.URL != "" {
+		return
+	}
+	arguments := s.resolvedCommand()[min(1, len(c.Command)):]
+	for _, argument := range arguments {
+		if !filepath.IsAbs(argument) {
+			argument = filepath.Join(c.Dir, argument)
+		}
+		d.add(argument)
+	}
+	// The filesystem server uses only the directories that it is given.
+	if isFilesystem(Shipped(c.Command)) || isFilesystem(c.Rules) && len(arguments) == 0 {
+		d.fallback = []string{c.Dir}
+	} else {
+		d.add(c.Dir)
+	}
+}
+
+// AddRoot learns a root of the client. Earlier directories stay, because only the server knows when
+// it stops using them.
+func (s *Server) AddRoot(uri string) {
+	if path, ok := pathOfURI(uri); ok {
+		s.dirs.add(path)
+	}
+}
+
+func pathOfURI(uri string) (string, bool) {
+	u, err := url.Parse(uri)
+	if err != nil || u.Scheme != "file" {
+		return "", false
+	}
+	if onDrive := strings.TrimPrefix(u.Path, "/"); filepath.VolumeName(onDrive) != "" {
+		u.Path = onDrive
+	}
+	return filepath.FromSlash(u.Path), true
+}
+
+// add adds a directory, if it exists.
+func (d *directories) add(dir string) {
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+		return
+	}
+	dir = filepath.Clean(dir)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch {
+	case slices.Contains(d.bases, dir):
+	case len(d.bases) == maxDirectories:
+		d.uncertain = true
+	default:
+		// The innermost come first, because they know best whether letter case counts.
+		d.bases = append(slices.Clone(d.bases), dir)
+		slices.SortFunc(d.bases, func(a, b string) int { return len(b) - len(a) })
+	}
+}
+
+// current returns the directories, and whether a relative path starts in one of them for certain.
+func (d *directories) current() (bases []string, certain bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	bases = d.bases
+	if len(bases) == 0 {
+		bases = d.fallback
+	}
+	return bases, len(bases) > 0 && !d.uncertain
+}
+
+func (d *directories) close() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, root := range d.roots {
+		root.Close()
+	}
+	d.roots = nil
+}
+
+func (d *directories) Reads(paths ...string) (plan.Call, error) { return d.classify(plan.Read, paths) }
+func (d *directories) Writes(paths ...string) (plan.Call, error) {
+	return d.classify(plan.Write, paths)
+}
+
+func (d *directories) classify(access plan.Access, paths []string) (plan.Call, error) {
+	bases, certain := d.current()
+	call := plan.Call{ConcurrencySafe: len(paths) > 0}
+	for _, path := range paths {
+		known := filepath.IsAbs(path) || certain && filepath.IsLocal(path)
+		if !known {
+			return plan.Call{}, fmt.Errorf("path %q: only the server knows where it leads", path)
+		}
+		for _, absolute := range candidates(path, bases) {
+			followed, err := d.follow(absolute, bases)
+			if err != nil {
+				return plan.Call{}, err
+			}
+			call.Claims = append(call.Claims, followed.Claims(access)...)
+		}
+	}
+	return call, nil
+}
+
+// whereverItLeads returns the claims on the places where a path probably leads.
+func (d *directories) whereverItLeads(path string, access plan.Access) (all []plan.Claim) {
+	bases, _ := d.current()
+	for _, absolute := range candidates(path, bases) {
+		if followed, err := d.follow(absolute, bases); err == nil {
+			all = append(all, followed.Claims(access)...)
+		}
+	}
+	return all
+}
+
+func candidates(path string, bases []string) (absolute []string) {
+	if filepath.IsAbs(path) {
+		return []string{path}
+	}
+	for _, base := range bases {
+		absolute = append(absolute, filepath.Join(base, path))
+	}
+	return absolute
+}
+
+// follow asks the first directory that contains an absolute path, or else the top of its volume.
+func (d *directories) follow(path string, bases []string) (keys.Path, error) {
+	for _, base := range bases {
+		if followed, err := d.followIn(base, path); err == nil {
+			return followed, nil
+		}
+	}
+	volume := filepath.VolumeName(path)
+	if len(volume) > len("C:") { // to open a share would log in to a host that the model has named
+		return keys.Path{}, fmt.Errorf("path %q is not on this machine", path)
+	}
+	return d.followIn(volume+string(filepath.Separator), path)
+}
+
+func (d *directories) followIn(dir, path string) (keys.Path, error) {
+	root, err := d.root(dir)
+	if err != nil {
+		return keys.Path{}, err
+	}
+	return root.Follow(path)
+}
+
+func (d *directories) root(dir string) (*keys.Root, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.roots == nil {
+		return nil, os.ErrClosed
+	}
+	if root := d.roots[dir]; root != nil {
+		return root, nil
+	}
+	root, err := keys.OpenRoot(dir)
+	if err == nil {
+		d.roots[dir] = root
+	}
+	return root, err
+}

@@ -1,0 +1,147 @@
+package link
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"regexp"
+
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// A Packet is one line: a message, or a batch of them.
+type Packet struct {
+	Line     []byte
+	Messages []Message
+}
+
+// parse returns the messages in a line. It reports false unless the line has only messages.
+func parse(line []byte) (Packet, bool) {
+	parts := []jsontext.Value{line}
+	isBatch := jsontext.Value(line).Kind() == '['
+	if isBatch {
+		parts = Member[[]jsontext.Value](line)
+		if !jsontext.Value(line).IsValid(lenient) {
+			return Packet{}, false
+		}
+	}
+	packet := Packet{Line: line}
+	for _, part := range parts {
+		m, err := parseObject(part)
+		if err != nil && m.isJSONRPC {
+			m, err = parseObject(withoutNaN(part))
+		}
+		isMessage := m.isJSONRPC && (m.Method != "" || m.ID != "" || m.hasOutcome)
+		if err != nil || !isMessage {
+			return Packet{}, false
+		}
+		m.Line = part
+		if isBatch {
+			m.Line = append(part, '\n')
+		}
+		packet.Messages = append(packet.Messages, m)
+	}
+	return packet, len(parts) > 0
+}
+
+// ownMessage parses a line that keywave has made.
+func ownMessage(line []byte) Packet {
+	packet, _ := parse(line)
+	return packet
+}
+
+// parseObject also returns the members before an error.
+func parseObject(object []byte) (m Message, err error) {
+	err = eachMember(object, func(name string, value jsontext.Value) {
+		switch name {
+		case "jsonrpc":
+			m.isJSONRPC = string(value) == `"2.0"`
+		case "id":
+			m.ID = IDKey(value)
+		case "method":
+			m.Method = Member[string](value)
+		case "params":
+			m.Params = value
+		case "result":
+			m.Result, m.hasOutcome = value, true
+		case "error":
+			m.hasOutcome = true
+			if value.Kind() != 'n' { // some servers write null beside a result
+				m.Error = value
+			}
+		}
+	})
+	return m, err
+}
+
+var stringOrNaN = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|NaN|-?Infinity`)
+
+// withoutNaN replaces the numbers that Python writes and reads although JSON does not have them.
+func withoutNaN(object []byte) []byte {
+	if !bytes.Contains(object, []byte("NaN")) && !bytes.Contains(object, []byte("Infinity")) {
+		return object
+	}
+	return stringOrNaN.ReplaceAllFunc(object, func(match []byte) []byte {
+		if match[0] == '"' {
+			return match
+		}
+		return []byte("null")
+	})
+}
+
+// A badLine is too large, damaged, or no message at all.
+type badLine struct {
+	Message        // the members that could be read
+	code    int    // of the error for its sender
+	problem string // completes "the message …"
+	advice  string // for a model that has asked for it
+}
+
+// lastMembers finds the short members that some peers write after a long one.
+var lastMembers = regexp.MustCompile(
+	`(?:,\s*"(?:id|jsonrpc|method)"\s*:\s*(?:-?\d+|"[^"\\]*")\s*)+\}\s*$`)
+
+// examine finds out what is wrong with a line, and which request it belongs to.
+func examine(f frame) badLine {
+	bad := badLine{code: CodeParse, problem: "is not valid JSON"}
+	switch {
+	case f.tooLarge():
+		bad.code, bad.advice = CodeInvalid, ": ask for less"
+		bad.problem = fmt.Sprintf("has %d bytes, and at most %d are read", f.size, f.limit)
+	case jsontext.Value(f.data).IsValid(lenient):
+		bad.code, bad.problem = CodeInvalid, "is no JSON-RPC message"
+	}
+	head := f.data[:min(len(f.data), keptEnd)]
+	tail := f.data[max(0, len(f.data)-keptEnd):]
+	var err error
+	bad.Message, err = parseObject(head)
+	if err == errNoObject {
+		return bad
+	}
+	if members := lastMembers.Find(tail); members != nil {
+		last, _ := parseObject(append([]byte("{"), members[1:]...))
+		bad.ID = cmp.Or(bad.ID, last.ID)
+		bad.Method = cmp.Or(bad.Method, last.Method)
+		bad.isJSONRPC = bad.isJSONRPC || last.isJSONRPC
+	}
+	return bad
+}
+
+// isResponse reports whether the line was meant to end a request.
+func (b badLine) isResponse() bool { return b.isJSONRPC && b.hasOutcome && b.IsResponse() }
+
+// replacement returns the error that ends the request in place of a bad response.
+func (b badLine) replacement() Packet {
+	failure := Failure{Outcome: Ran, Cause: "the answer " + b.problem + b.advice}
+	return ownMessage(failure.Line(b.ID))
+}
+
+// refusal returns the error for the sender of the line.
+func (b badLine) refusal() []byte {
+	id := "null"
+	if b.IsRequest() {
+		id = b.ID
+	}
+	failure := Failure{Outcome: NotRun, Cause: "it " + b.problem, Code: b.code}
+	return failure.Line(id)
+}

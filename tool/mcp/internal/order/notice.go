@@ -1,0 +1,68 @@
+package order
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/mcp/internal/claims"
+)
+
+const (
+	noticeDelay  = time.Second     // until the client is told; most waits are shorter
+	warningDelay = 5 * time.Second // until the log names the other process
+)
+
+// NoticeProgress is the value of progress in the notice of a wait. The protocol wants each value to
+// be higher than the last, so the server's own are then passed on only if they are higher.
+const NoticeProgress = 0
+
+// startNotices needs Queue.mu.
+func (t *Ticket) startNotices() {
+	if t.notice == nil && t.hold.Waits != nil {
+		t.notice = time.AfterFunc(noticeDelay, func() { t.tellWait("", t.hold.Waits) })
+	}
+	if t.warning == nil && t.wait.For == exec.WaitDomain {
+		subject := fmt.Sprintf("call %d ", t.hold.By.Call+1)
+		t.warning = time.AfterFunc(warningDelay, func() { t.tellWait(subject, t.queue.warn) })
+	}
+}
+
+func (t *Ticket) stopNotices() {
+	t.queue.mu.Lock()
+	defer t.queue.mu.Unlock()
+	if t.notice != nil {
+		t.notice.Stop()
+	}
+	if t.warning != nil {
+		t.warning.Stop()
+	}
+}
+
+func (t *Ticket) tellWait(subject string, tell func(text string)) {
+	t.queue.mu.Lock()
+	last, lease := t.wait, t.lease
+	t.queue.mu.Unlock()
+	if last == nil {
+		return
+	}
+	wait, waits := *last, true
+	if wait.For == exec.WaitDomain { // another call can be in its way by now
+		wait.Block, waits = lease.Blocked()
+	}
+	if waits {
+		tell(subject + "waits for " + describe(wait))
+	}
+}
+
+// describe leaves out the key of a server, which is a hash and tells a person nothing.
+func describe(w exec.Wait) string {
+	if claims.IsWholeServer(w.Block.Mine) || claims.IsWholeServer(w.Block.Other) {
+		w.Block.Mine, w.Block.Other = plan.Claim{}, plan.Claim{}
+	}
+	if claims.IsWholeServer(w.Call.Mine) || claims.IsWholeServer(w.Call.Other) {
+		w.Call = plan.Blocker{Call: w.Call.Call, Reason: plan.ByExclusive}
+	}
+	return w.String()
+}

@@ -1,0 +1,133 @@
+// Package relay stands between an MCP client and one server, and holds a tool call back while an
+// earlier one uses the same thing. It is the command keywave mcp:
+//
+//	config := relay.Config{Command: []string{"mcp-server-filesystem", "."}}
+//	err := relay.Run(ctx, config, os.Stdin, os.Stdout)
+//
+// Messages are passed on byte for byte, so the relay works with methods, members and versions of
+// the protocol that it does not know. Calls also wait for those of the user's other processes; see
+// package exec/machine. MCP.md in harness/cmd/keywave has the rules and the limits.
+package relay
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	osexec "os/exec"
+	"time"
+
+	"github.com/keywave-go/keywave/exec/machine"
+	"github.com/keywave-go/keywave/tool/mcp"
+	"github.com/keywave-go/keywave/tool/mcp/internal/claims"
+	"github.com/keywave-go/keywave/tool/mcp/internal/link"
+	"github.com/keywave-go/keywave/tool/mcp/internal/order"
+	"github.com/keywave-go/keywave/tool/rules"
+)
+
+// A Config describes the server. It needs either a Command or a URL.
+type Config struct {
+	// Command is the program and its arguments. It gets the environment, the working directory and
+	// the standard error of this process.
+	Command []string
+
+	// Signals are passed on to the Command. It can be nil.
+	Signals <-chan os.Signal
+
+	URL    string
+	Header http.Header
+
+	// Rules say what the tools use. One with a tool's full name replaces that of [mcp.KnownRules].
+	Rules rules.Rules
+
+	// Scope says who shares the state of the server.
+	Scope mcp.Scope
+
+	// CancelWait is how long a change keeps its claims after it was cancelled or its connection was
+	// lost. Zero stands for [mcp.DefaultCancelWait].
+	CancelWait time.Duration
+
+	// Warn gets problems that do not end the relay, from several goroutines. It can be nil.
+	Warn func(problem string)
+}
+
+// An ExitError says that the process of the server has failed. Its method ExitCode() int returns
+// the code as a shell reports it.
+type ExitError = link.ExitError
+
+// Run starts the server, and relays until it ends, a peer fails or ctx is done. Then no claim is
+// held, and a client that still reads has a response to each request. A Read of in may still block.
+func Run(ctx context.Context, c Config, in io.Reader, out io.Writer) error {
+	classifier, err := c.openClaims()
+	if err != nil {
+		return err
+	}
+	defer classifier.Close()
+	server, err := c.connect(c.warn)
+	if err != nil {
+		return err
+	}
+	domain := order.OpenDomain("", classifier.Key, c.warn)
+	r := relay{config: c, server: server, claims: classifier, domain: domain}
+	return r.run(ctx, in, out)
+}
+
+func (c Config) warn(problem string) {
+	if c.Warn != nil {
+		c.Warn(problem)
+	}
+}
+
+func (c Config) cancelWait() time.Duration { return cmp.Or(c.CancelWait, mcp.DefaultCancelWait) }
+
+func (c Config) openClaims() (*claims.Server, error) {
+	hasCommand, hasURL := len(c.Command) > 0, c.URL != ""
+	if hasCommand == hasURL {
+		return nil, errors.New("the server needs either a command or a URL")
+	}
+	if c.CancelWait < 0 {
+		return nil, errors.New("the wait after a cancel cannot be negative")
+	}
+	if err := c.Rules.Check(); err != nil {
+		return nil, err
+	}
+	return claims.Open(claims.Config{
+		Command: c.Command, URL: c.URL, Rules: c.Rules, Shipped: claims.Shipped(c.Command),
+		Scope: claims.Scope(c.Scope), ClientID: rand.Text(),
+	})
+}
+
+func (c Config) connect(warn func(problem string)) (link.Server, error) {
+	if c.URL != "" {
+		return link.Dial(link.Address{
+			URL: c.URL, Header: c.Header, Limit: maxBytes, CancelWait: c.cancelWait(), Warn: warn,
+			LoginAdvice: "pass a token with --header 'Authorization: Bearer ${TOKEN}'",
+		})
+	}
+	cmd := osexec.Command(c.Command[0], c.Command[1:]...)
+	cmd.Env, cmd.Stderr = append(os.Environ(), machine.Env()...), os.Stderr
+	process, err := link.Start(cmd)
+	if err != nil {
+		return nil, fmt.Errorf("start the server: %w", err)
+	}
+	go passSignals(c.Signals, process)
+	return process, nil
+}
+
+func passSignals(signals <-chan os.Signal, to link.Process) {
+	for {
+		select {
+		case signal, open := <-signals:
+			if !open {
+				return
+			}
+			to.Signal(signal)
+		case <-to.Exited():
+			return
+		}
+	}
+}

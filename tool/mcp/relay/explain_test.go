@@ -1,0 +1,39 @@
+package relay
+
+import (
+	"fmt"
+	"testing"
+	"testing/synctest"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestExplain(t *testing.T) {
+	config := noRules()
+	config.Rules = parseRules(t, `{"get": {"reads": [{"key": "task", "of": "idd"}]}, "gone": {}}`)
+	synctest.Test(t, func(t *testing.T) {
+		server := newPeer()
+		go func() {
+			<-server.heard
+			fmt.Fprintf(server.says, "a banner\n%s\n", answer(1))
+			assert.Contains(t, <-server.heard+<-server.heard, "tools/list")
+			fmt.Fprintln(server.says, answer(2, toolList, `"nextCursor":"more"`))
+			assert.Contains(t, <-server.heard, `"cursor":"more"`)
+			fmt.Fprintln(server.says, answer(3, `"tools":[{"name":"get","inputSchema":{"properties":{"id":{}}}}]`))
+		}()
+		var warning string
+		config.Warn = func(s string) { warning += s }
+		tools, err := listTools(t.Context(), server)
+		require.NoError(t, err)
+		assert.Equal(t, []Explanation{
+			{"look", "overlaps other reads", "readOnlyHint"},
+			{"put", "runs alone in this server", "no rule and no readOnlyHint"},
+			{"get", "reads task <idd>", "your rule, but the tool has no argument idd"},
+		}, config.explain(openClaims(t, config), tools))
+		assert.Equal(t, `there is a rule for "gone", but the server has no such tool`, warning)
+
+		_, err = listTools(t.Context(), newPeer())
+		assert.ErrorContains(t, err, "has not listed its tools within 2m")
+	})
+}
