@@ -82,7 +82,7 @@ func (s *step) take() error {
 	return s.log.Sync()
 }
 
-// pause leaves the turn open for an answer, unless it has been cancelled. It reports whether it did.
+// pause leaves the turn open for an answer, unless it is cancelled. It reports whether it did.
 func (t *turn) pause(stopWatching func() bool) (bool, error) {
 	t.mu.Lock() // so that Cancel finds either the turn or its open questions
 	defer t.mu.Unlock()

@@ -29,7 +29,7 @@ func later(context.Context, tool.Question) (tool.Answer, error) {
 }
 
 // A ledger is what outlives the processes of a service: its data, and the log of one session.
-// The tools add and refund append the call's ID to a key, and get reads it. A refund needs approval.
+// The tools add and refund append the call's ID to a key, and get reads it. Refunds need approval.
 type ledger struct {
 	t      require.TestingT
 	config harness.Config

@@ -22,7 +22,7 @@
 //
 // # Late approvals
 //
-// The Approve function of the pipeline can return [tool.ErrPending] instead of waiting for a person.
+// The pipeline's Approve function can return [tool.ErrPending] instead of waiting for a person.
 // That call and those that must follow it are postponed, the others finish, and [Agent.Ask] returns
 // an error that wraps ErrPending. The turn is now paused. It holds nothing, so the process can end.
 // [session.View.Questions] lists what it waits for. While it is paused:

@@ -71,6 +71,9 @@ func callNode(c *session.Call) node {
 		n.Waiting = ms(c.Waits[0].From)
 		n.Wait = &session.Wait{Text: cut(last.Text, maxText), Call: last.Call, Key: cut(last.Key, maxText)}
 	}
+	if n.Asked != 0 && n.Answered == 0 {
+		n.Answered = n.Started // "always" for another call can make a postponed question needless
+	}
 	if c.Postponed() {
 		n.Settled = 0
 		n.Wait = &session.Wait{Text: "the approval of an earlier call"} // unless it has a question
