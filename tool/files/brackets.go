@@ -6,7 +6,8 @@ import (
 	"unicode/utf8"
 )
 
-// namedClasses has the members of the classes such as [:digit:], as pairs of a first and a last one.
+// namedClasses has the members of the classes such as [:digit:], as pairs of a first and a last
+// one.
 var namedClasses = map[string]string{
 	"alnum": "09AZaz", "alpha": "AZaz", "blank": "  \t\t", "cntrl": "\x00\x1f\x7f\x7f",
 	"digit": "09", "graph": "!~", "lower": "az", "print": " ~", "punct": "!/:@[`{~",

@@ -63,8 +63,8 @@
 // Expressions are those of package regexp. Unlike in ripgrep, \w, \d, \s and \b know only ASCII.
 // Hidden files are searched.
 //
-// Searches skip what git ignores, and an empty result names what was skipped. The rules are those of
-// the nearest repository: each .gitignore from its top down, .git/info/exclude and the user's
+// Searches skip what git ignores, and an empty result names what was skipped. The rules are those
+// of the nearest repository: each .gitignore from its top down, .git/info/exclude and the user's
 // core.excludesFile. Tracked files are never skipped. Letter case always counts. Outside of a
 // repository, or if that ignores the root itself, each .gitignore within the root counts.
 //

@@ -14,7 +14,8 @@ import (
 	"github.com/keywave-go/keywave/tool/internal/git"
 )
 
-// An ignorer decides which entries of a directory a search skips. Its paths are relative to the root.
+// An ignorer decides which entries of a directory a search skips. Its paths are relative to the
+// root.
 type ignorer struct {
 	rules []rule
 

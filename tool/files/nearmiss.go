@@ -57,14 +57,15 @@ func withoutSpaces(text string) string {
 	}, text)
 }
 
-// Each of these quotes, signs, and Cyrillic and Greek letters looks like the ASCII character below it.
+// Each of these quotes, signs, and Cyrillic and Greek letters looks like the ASCII character below
+// it.
 var (
 	lookAlikes = []rune("‘’‚‛′ʼ“”„‟−×⁄∕∗" + "аеіорсухАВЕКМНОРСТХ" + "οΑΒΕΖΗΙΚΜΝΟΡΤΥΧ")
 	plainForms = []rune(`''''''""""-x//*` + "aeiopcyxABEKMHOPCTX" + "oABEZHIKMNOPTYX")
 )
 
-// appearance returns a form that is equal for texts that look alike. The normal form covers composed
-// accents, ligatures, the ellipsis and full-width characters.
+// appearance returns a form that is equal for texts that look alike. The normal form covers
+// composed accents, ligatures, the ellipsis and full-width characters.
 func appearance(text string) string {
 	return strings.Map(func(r rune) rune {
 		switch {

@@ -89,6 +89,10 @@ func alternatives(pattern string) float64 {
 // selects classifies a search for what a selection selects below a path.
 func (w *workspace) selects(at *place, dir string, s *selection, ignored bool) (plan.Call, error) {
 	c, err := w.searches(at, dir, ignored)
+	if err != nil && strings.ContainsAny(dir, "*?") { // Windows refuses such a name
+		at.err = hintAtGlob(err)
+		return c, at.err
+	}
 	if err != nil || s.dir == "" {
 		return c, err
 	}
@@ -103,6 +107,10 @@ func (w *workspace) selects(at *place, dir string, s *selection, ignored bool) (
 	return narrow, err
 }
 
+func hintAtGlob(err error) error {
+	return fmt.Errorf("%w; path takes no wildcards: write them in the glob", err)
+}
+
 // walk runs a walker on what is selected. It enters no directory in which nothing can be.
 func (s selection) walk(ctx context.Context, at place, w walker) error {
 	p, err := w.claimed(at)
@@ -111,7 +119,7 @@ func (s selection) walk(ctx context.Context, at place, w walker) error {
 	}
 	switch info, err := w.root.Lstat(p.Rel); {
 	case err != nil && strings.ContainsAny(p.Rel, "*?{"):
-		return fmt.Errorf("%w; path takes no wildcards: write them in the glob", fail(p.Rel, err))
+		return hintAtGlob(fail(p.Rel, err))
 	case err != nil:
 		return fail(p.Rel, err)
 	case !info.IsDir() && !info.Mode().IsRegular():

@@ -53,8 +53,8 @@ func (w walker) run(ctx context.Context, rel string) error {
 	return w.enter(ctx, start, ignore)
 }
 
-// ignorerIn returns the ignorer for the entries of a directory. In a nested repository, the rules of
-// the outer one end.
+// ignorerIn returns the ignorer for the entries of a directory. In a nested repository, the rules
+// of the outer one end.
 func (w walker) ignorerIn(ctx context.Context, dir string, entries []fs.DirEntry, outer ignorer) ignorer {
 	has := func(name string) bool {
 		return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.EqualFold(e.Name(), name) })

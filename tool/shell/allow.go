@@ -109,6 +109,7 @@ func (a *analysis) checkAllowed(name string, args []arg) error {
 	named := len(longestRule(a.allowed, name, args)) - 1
 	p, start, found := lookUp(name, args)
 	if !found || p.marks["CHANGES"] || named == len(args) {
+		a.writes = true
 		return nil
 	}
 	rest := withoutUnlocked(p, args, start, named)
@@ -124,7 +125,9 @@ func (a *analysis) checkAllowed(name string, args []arg) error {
 	case canWrite && reader.usesGitData:
 		return errors.New("it can change a file in .git")
 	}
-	return reader.alone
+	a.writes = a.writes || canWrite
+	a.alone = cmp.Or(a.alone, reader.alone)
+	return nil
 }
 
 // withoutUnlocked returns the arguments of a program without the options that a rule unlocks. Its

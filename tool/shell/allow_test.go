@@ -83,7 +83,7 @@ func TestARuleForAReadingProgramUnlocksOnlyTheOptionsThatItNames(t *testing.T) {
 		rule           string
 		allowed, asked []string // what follows the rule
 	}{
-		{"git diff", []string{"--stat"}, []string{"--output=../x", "--output .git/config", "--no-index a ../x"}},
+		{"git diff", []string{"--stat", "*.json"}, []string{"--output=../x", "--output .git/config", "--no-index a ../x"}},
 		{"git diff --ext-diff", []string{"", "HEAD"}, []string{"--output=x"}},
 		{"git", []string{"commit -m x", "tag v1"}, []string{"-C src log --output=x", "config --global a.b c"}},
 		{"git branch", []string{"-d x"}, nil},

@@ -19,8 +19,8 @@
 // [tool.Report]. It has no input and no terminal, and git opens no editor in it.
 //
 // A command that was killed, or whose background jobs were, counts as failed for
-// [tool.Pipeline.SkipDependents]. Commands answer as in an ordinary bash, except that [Env] turns off
-// pagers, CDPATH, BASH_ENV, TAR_OPTIONS, ripgrep's configuration and git's log.showSignature.
+// [tool.Pipeline.SkipDependents]. Commands answer as in an ordinary bash, except that [Env] turns
+// off pagers, CDPATH, BASH_ENV, TAR_OPTIONS, ripgrep's configuration and git's log.showSignature.
 //
 // # What is proven to read
 //
@@ -48,9 +48,10 @@
 //	git status ., git diff HEAD -- src           allowed
 //	git status, git diff, git show HEAD:a        asked about, unless a rule of Allow names them
 //
-// Git still applies the user's settings, so git remote -v shows URLs as url.insteadOf rewrites them.
-// git diff counts as a read although it can refresh the file times that the index caches. That
-// changes nothing that is staged, but a listing of .git at the same moment can show index.lock.
+// Git still applies the user's settings, so git remote -v shows URLs as url.insteadOf rewrites
+// them. git diff counts as a read although it can refresh the file times that the index caches.
+// That changes nothing that is staged, but a listing of .git at the same moment can show
+// index.lock.
 //
 // # When an earlier call changes the files
 //

@@ -102,7 +102,8 @@ func FuzzGeneratedScripts(f *testing.F) {
 	f.Fuzz(rapid.MakeFuzz(judgesScripts(newRoot(f))))
 }
 
-// Where the policy trusts its own expansion of a variable, the claimed file is the one that bash means.
+// Where the policy trusts its own expansion of a variable, the claimed file is the one that bash
+// means.
 func TestExpansionsAgreeWithBash(t *testing.T) {
 	root := newRoot(t)
 	const setUp = "x=data/a.txt; "

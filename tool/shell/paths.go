@@ -172,8 +172,8 @@ func (a *analysis) read(path arg) error {
 }
 
 // readNames is read for a program that only lists a directory. Of one above the root it claims only
-// the directory itself and the root, so that other projects in it can go on. Elsewhere it claims the
-// tree, because an earlier call of the message can create a name by writing below it.
+// the directory itself and the root, so that other projects in it can go on. Elsewhere it claims
+// the tree, because an earlier call of the message can create a name by writing below it.
 func (a *analysis) readNames(path arg) error {
 	at, err := a.absolute(path.text)
 	if err != nil {

@@ -42,7 +42,6 @@ func (a *analysis) external(name string, args []arg) error {
 	w, wraps := wrappers[name]
 	switch {
 	case a.isAllowed(name, args):
-		a.writes = true
 		return a.checkAllowed(name, args)
 	case matches(a.declared, name, args):
 		a.ask = name + " can run programs of the project"

@@ -114,7 +114,8 @@ func Policy(root *keys.Root, call *tool.Invocation, opts ...Option) tool.Verdict
 }
 
 // Env returns variables that a host must add to the environment of a command for the answer of [Classify] to hold. Without
-// them, git status writes the index, and bash and other programs can run what the environment names. PWD must be the
+// them, git status writes the index, and bash and other programs can run what the environment
+// names. PWD must be the
 // root without links, as in the tool of [New].
 func Env() []string {
 	env := []string{

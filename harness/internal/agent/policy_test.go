@@ -38,7 +38,8 @@ func hostWithFiles(t *testing.T, flags Flags) *Host {
 	return h
 }
 
-// runApproving runs a message, allows every call, and returns the indexes of those it was asked about.
+// runApproving runs a message, allows every call, and returns the indexes of those it was asked
+// about.
 func runApproving(t *testing.T, h *Host, calls ...tool.Call) (results []tool.Result, asked []int) {
 	pipeline := h.pipeline()
 	pipeline.Approve = func(_ context.Context, q tool.Question) (tool.Answer, error) {
