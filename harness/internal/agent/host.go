@@ -3,6 +3,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -113,6 +114,9 @@ func (h *Host) readServers() error {
 	}
 	for _, warning := range warnings {
 		h.Screen.Note("warning: " + warning)
+	}
+	for i := range servers {
+		servers[i].CancelWait = cmp.Or(servers[i].CancelWait, mcp.DefaultCancelWait)
 	}
 	h.servers = servers
 	return nil
