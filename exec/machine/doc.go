@@ -42,7 +42,7 @@
 // directory. [Domain.Calls] lists all calls, and [MaxWait] limits the wait.
 //
 // If a process ends, however it does, waiting calls get its claims in about 50 ms at most. If more
-// than ten processes wait, that time is 5 ms for each of them.
+// than five processes wait, that time is 10 ms for each of them.
 //
 // A suspended process keeps the claims of its running calls, so leases are never lost. Its waiting
 // calls are passed after three seconds, and get their places back when it continues.

@@ -60,7 +60,7 @@ func (l *lease) explain() exec.Block {
 	if err := others.refresh(); err != nil {
 		return exec.Block{Problem: err.Error()}
 	}
-	last, errLast := others.blocker(e)
+	last, errLast := others.blocker(e, queue.blocker)
 	cause, waiter, errCause := l.cause()
 	if err := cmp.Or(errLast, errCause); err != nil {
 		return exec.Block{Problem: err.Error()}

@@ -72,7 +72,7 @@ func (l *lease) try(e entry) error {
 	}
 	err = d.others.refresh()
 	if err == nil {
-		l.blocker, err = d.others.blocker(f.entry)
+		l.blocker, err = d.others.blocker(f.entry, queue.firstBlocker)
 	}
 	// An error only means waiting, because Windows refuses files that are being removed.
 	if err != nil || l.blocker != nil {
@@ -95,7 +95,12 @@ func (l *lease) fail(err error) {
 
 // advance grants a contender if nothing is in its way any more.
 func (l *lease) advance() {
-	if !l.waits() || l.hasBlocker() {
+	if !l.waits() || l.keepsBlocker() {
+		return
+	}
+	var err error
+	l.blocker, err = l.domain.others.blocker(l.file.entry, queue.firstBlocker)
+	if err != nil || l.blocker != nil {
 		return
 	}
 	if err := l.try(*l.file.entry); err != nil {
@@ -103,18 +108,15 @@ func (l *lease) advance() {
 	}
 }
 
-// hasBlocker reports whether the view shows a reason to wait. Mostly it is the same as last time.
-func (l *lease) hasBlocker() bool {
-	others, e := l.domain.others, l.file.entry
-	if l.blocker != nil {
-		err := others.probe(l.blocker)
-		if err != nil || others.has(l.blocker) && others.entries.blocks(e)(l.blocker) {
-			return true
-		}
+// keepsBlocker reports whether the call that was in the way at the last look still is.
+func (l *lease) keepsBlocker() bool {
+	if l.blocker == nil {
+		return false
 	}
-	var err error
-	l.blocker, err = others.blocker(e)
-	return err != nil || l.blocker != nil
+	others := l.domain.others
+	err := others.probe(l.blocker)
+	blocks := others.entries.blocks(l.file.entry)
+	return err == nil && others.has(l.blocker) && blocks(l.blocker)
 }
 
 // expire fails a contender that has waited too long, unless its own process is the cause.

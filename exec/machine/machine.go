@@ -60,11 +60,12 @@ type Domain struct {
 	queue     plan.Queue[*lease] // orders them among themselves
 	heartbeat *time.Timer        // runs while there are leases
 
-	contenders []*lease    // wait only for other Domains; a look removes those that are decided
-	timer      *time.Timer // runs while there are contenders
-	nextLook   time.Time
-	pause      time.Duration
-	ahead      int // how many processes were in the way at the last look
+	contenders   []*lease    // wait only for other Domains; a look removes those that are decided
+	timer        *time.Timer // runs while there are contenders
+	nextLook     time.Time
+	pause        time.Duration
+	longestPause time.Duration // in place of maxPause, if it is longer
+	ahead        int           // how many processes were in the way at the last look
 }
 
 // Open returns the domain. It fails if files cannot be written and locked in the state directory.

@@ -13,7 +13,7 @@ const (
 	maxPause          = 50 * time.Millisecond
 	pausePerContender = 10 * time.Microsecond // a look takes time for each of them
 	pausePerCall      = 2 * time.Millisecond  // that must run first
-	pausePerProcess   = 5 * time.Millisecond  // so all together look about 200 times a second
+	pausePerProcess   = 10 * time.Millisecond // so all together look about 100 times a second
 )
 
 // A process sets the time of its files at an interval. If it stops, it counts as suspended. A wrong
@@ -50,7 +50,7 @@ func (d *Domain) schedule() {
 		d.timer = nil
 	}
 	if len(d.contenders) == 0 {
-		d.ahead = 0
+		d.ahead, d.longestPause = 0, 0
 		return
 	}
 	// The random part separates two processes that keep giving way to each other.
@@ -59,38 +59,44 @@ func (d *Domain) schedule() {
 	d.timer = time.AfterFunc(pause, d.look)
 }
 
-// look grants the contenders that need not wait any more.
+// look grants the contenders that need not wait any more. While their blockers stay, it only probes
+// those.
 func (d *Domain) look() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	err := d.others.refresh()
+	d.pause = min(d.pause*5/4, max(d.longestPause, maxPause))
+	d.others.round++
+	moved := slices.ContainsFunc(d.contenders, func(l *lease) bool { return !l.keepsBlocker() })
+	if moved {
+		d.advance()
+	}
 	for _, l := range d.contenders {
-		if err == nil {
-			l.advance()
-		}
 		l.expire()
 	}
 	d.contenders = slices.DeleteFunc(d.contenders, func(l *lease) bool { return !l.waits() })
-	if len(d.contenders) > 0 {
-		d.adjustPause()
+	if len(d.contenders) > 0 && (moved || d.ahead == 0) {
+		d.followQueue()
 	}
 	d.schedule()
 }
 
-// adjustPause lets a process look often only if the queue moves and its turn is near.
-func (d *Domain) adjustPause() {
+func (d *Domain) advance() {
+	if err := d.others.refresh(); err != nil {
+		return // Blocked reports it
+	}
+	for _, l := range d.contenders {
+		l.advance()
+	}
+}
+
+// followQueue sets the pause when the queue has moved: the nearer the turn, the shorter.
+func (d *Domain) followQueue() {
 	q := d.others.entries
 	ahead := q.processes(q.blocks(d.contenders[0].file.entry))
-	if ahead == d.ahead {
-		d.pause = d.pause * 5 / 4
-	} else {
+	if ahead != d.ahead {
 		d.pause = d.shortestPause() + time.Duration(max(ahead-1, 0))*pausePerCall
 	}
 	d.ahead = ahead
-	if d.pause > maxPause {
-		waiting := q.processes(func(e *entry) bool { return !e.Runs })
-		d.pause = min(d.pause, max(maxPause, time.Duration(waiting)*pausePerProcess))
-	}
 }
 
 // beat shows that this process is not suspended, and does what is too slow for each look.
@@ -101,13 +107,19 @@ func (d *Domain) beat() {
 		return
 	}
 	d.store.touch()
-	if len(d.contenders) > 0 && len(d.template.Parents) > 0 {
+	if len(d.contenders) > 0 {
+		d.advance()
+		waiting := d.others.entries.processes(func(e *entry) bool { return !e.Runs })
+		d.longestPause = time.Duration(waiting) * pausePerProcess
 		d.breakDeadlocks()
 	}
 	d.heartbeat.Reset(heartbeatInterval)
 }
 
 func (d *Domain) breakDeadlocks() {
+	if len(d.template.Parents) == 0 {
+		return
+	}
 	q, err := d.others.all()
 	if err != nil {
 		return // Blocked reports it

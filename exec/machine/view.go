@@ -167,12 +167,12 @@ func (v *view) find(search func() *entry) (*entry, error) {
 	}
 }
 
-// blocker returns the last entry that is in the way of e, or nil.
-func (v *view) blocker(e *entry) (*entry, error) {
+// blocker returns one of the entries that are in the way of e, or nil.
+func (v *view) blocker(e *entry, choose func(queue, *entry) *entry) (*entry, error) {
 	if !v.mayConflict(e) {
 		return nil, nil
 	}
-	return v.find(func() *entry { return v.entries.blocker(e) })
+	return v.find(func() *entry { return choose(v.entries, e) })
 }
 
 // mayConflict saves a call the comparison with each entry if none of them comes near its keys.
