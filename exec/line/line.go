@@ -70,6 +70,7 @@ type Domain struct {
 	stop      context.CancelFunc
 	ended     chan struct{} // closed when run has returned for good
 	unload    *time.Timer   // removes it from its Set; nil: it is in none
+	pace      pace          // only run uses it
 
 	mu      sync.Mutex
 	own     []*lease    // the requests of this host that have not ended, in order
@@ -397,44 +398,16 @@ func (d *Domain) pause() {
 	d.wake = cancel
 	after := d.after
 	waits := slices.ContainsFunc(d.own, func(l *lease) bool { return l.token == 0 })
-	delay := time.Duration(d.handovers()) * handoverTime
+	handovers := d.handovers()
 	d.mu.Unlock()
 	if !waits {
 		<-ctx.Done()
 		return
 	}
-	sleep(ctx, delay)
+	sleep(ctx, d.pace.delay(handovers))
 	if d.log.Wait(ctx, after) != nil {
 		sleep(ctx, d.retryDelay())
 	}
-}
-
-// If every waiting host read every change, a queue would get slower as it grows. So a host does not
-// read for as long as the hosts before it need at least to pass the claims on.
-const (
-	handoverTime = 4 * time.Millisecond // a write to the log and a read
-	maxHandovers = 128
-)
-
-// handovers returns how often claims must pass between hosts before a request of this one is next.
-func (d *Domain) handovers() int {
-	fewest := maxHandovers
-	for _, l := range d.own {
-		if l.token != 0 {
-			continue
-		}
-		if l.queued == nil || !l.queued.Waits() {
-			return 0
-		}
-		count := 0
-		for e := l.queued.Blocker(); e.Waits() && count < fewest; e = e.Blocker() {
-			if e.Value.host != e.Blocker().Value.host {
-				count++
-			}
-		}
-		fewest = count
-	}
-	return fewest
 }
 
 // grant grants the requests of this host that need not wait any more, unless its view may be out of date.
