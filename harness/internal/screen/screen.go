@@ -67,7 +67,7 @@ func (s *Screen) Follow(log *session.Log) (stop func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	log.View(func(v *session.View) { s.log, s.turn, s.step, s.noticed = log, len(v.Turns), 0, 0 })
-	stopDrawing := every(100*time.Millisecond, func() {
+	stopDrawing := everyFrame(log, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.draw(s.live)
