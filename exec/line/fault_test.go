@@ -140,10 +140,20 @@ func TestFaults(t *testing.T) {
 	})
 }
 
+type closingDomain interface {
+	exec.Domain
+	Close(context.Context) error
+}
+
+// An onlyDomain uses one domain of a set.
+type onlyDomain struct{ *line.Set }
+
+func (d onlyDomain) Enqueue(r exec.Request) (exec.Lease, error) { return d.Domain("a").Enqueue(r) }
+
 func storm(planned []fault, jobs []job) error {
 	var late, all sync.WaitGroup
 	log := line.NewLog()
-	hosts := make([]*line.Domain, 3)
+	hosts := make([]closingDomain, 3)
 	faulty := make([]bool, len(hosts))
 	for i := range hosts {
 		mine := &faultyLog{Log: log, start: time.Now(), late: &late}
@@ -153,7 +163,11 @@ func storm(planned []fault, jobs []job) error {
 				faulty[i] = true
 			}
 		}
-		hosts[i] = line.NewDomain(mine, line.LeaseTime(leaseTime))
+		if i == 0 {
+			hosts[i] = line.NewDomain(mine, line.LeaseTime(leaseTime))
+		} else {
+			hosts[i] = onlyDomain{line.NewSet(func(string) line.Log { return mine }, line.LeaseTime(leaseTime))}
+		}
 	}
 	h := holders{leases: map[exec.Lease]plan.Call{}, tokens: map[string]uint64{}}
 	errs := make([]error, len(jobs))
@@ -177,7 +191,7 @@ type holders struct {
 	tokens map[string]uint64 // the highest one with which each key was written
 }
 
-func (h *holders) do(d *line.Domain, j job, faulty bool) error {
+func (h *holders) do(d exec.Domain, j job, faulty bool) error {
 	<-time.After(j.At)
 	l, err := d.Enqueue(exec.Request{Call: calls[j.Call]})
 	if err != nil {

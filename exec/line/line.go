@@ -307,23 +307,25 @@ func (d *Domain) exchange(m message) bool {
 
 // receive updates the view.
 func (d *Domain) receive(m message, entries []Entry) error {
-	states := make([]state, len(entries))
-	own := -1
-	for i, e := range entries {
-		if e.Host == d.host {
-			own = i
-		}
-		if len(e.Data) > 0 {
-			if err := json.Unmarshal(e.Data, &states[i]); err != nil {
-				return fmt.Errorf("entry %d of the log cannot be read: %w", e.Seq, err)
-			}
-		}
-	}
+	own := slices.IndexFunc(entries, func(e Entry) bool { return e.Host == d.host })
 	leaves := m.writes && len(m.leases) == 0
 	if own < 0 && m.writes || own >= 0 && len(entries[own].Data) == 0 && !leaves { // another host has removed this one
 		d.loseAll()
 		d.join()
 		return nil
+	}
+	if leaves && d.unload != nil {
+		// The next request reads these entries again, and most will have changed by then.
+		d.record = entries[own].Seq
+		return nil
+	}
+	states := make([]state, len(entries))
+	for i, e := range entries {
+		if len(e.Data) > 0 {
+			if err := json.Unmarshal(e.Data, &states[i]); err != nil {
+				return fmt.Errorf("entry %d of the log cannot be read: %w", e.Seq, err)
+			}
+		}
 	}
 	if m.writes {
 		d.confirmed, d.record = m.sent, entries[own].Seq

@@ -27,7 +27,7 @@
 //
 // Give each tenant its own [Cluster.Domain], or divide one domain with the option Tenant of package
 // exec. Either way, an idle tenant costs nothing. A host makes four queries in a lease time to find
-// dead hosts in all domains, and five a second for the messages to all sessions that it leads.
+// dead hosts in all domains, and up to five a second for the messages to all its sessions.
 //
 // # When a machine fails
 //
@@ -69,6 +69,7 @@
 //
 // A domain does not get faster with more hosts: each grant and release locks one row until it is
 // on the disk. That is ample for agents. Use a domain for each workspace, since they share no row.
+// Writers queue for the row with advisory locks, whose first key is 0x6b657977.
 //
 // A host has up to pool_max_conns connections for its sessions, and as many for its domains. That is a parameter of the URL. The
 // default is the number of processors, and at least 4. If the URL names several servers, the one that accepts writes is used.

@@ -16,7 +16,7 @@ import (
 )
 
 // Tell sends a message to the agent of a session, on whichever host it runs. When Tell returns, the message is saved. It is in
-// the log exactly once: at once if a host leads the session, or else as soon as one does. The model gets it with the next
+// the log exactly once: within about a second if a host leads the session, or else as soon as one does. The model gets it with the next
 // request, like [harness.Agent.Note].
 func (c *Cluster) Tell(ctx context.Context, id, text string, attachments ...tool.Block) error {
 	blocks := attachments

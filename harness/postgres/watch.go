@@ -14,22 +14,27 @@ import (
 func (c *Cluster) startWatching() {
 	ctx, stop := context.WithCancel(context.Background())
 	c.stopWatching = stop
-	// Nothing is lost if one of them fails, and the calls that need the database report why.
-	repeat := func(interval time.Duration, f func(context.Context) error) {
-		c.watchers.Go(func() {
-			for {
-				select {
-				case <-time.After(interval):
-					_ = f(ctx)
-				case <-ctx.Done():
-					return
-				}
-			}
-		})
+	tidy := func(ctx context.Context) error { return c.retry(ctx, c.tidy) }
+	c.watchers.Go(func() { repeat(ctx, inboxDelay, c.checkInboxes) })
+	c.watchers.Go(func() { repeat(ctx, c.lease/4, c.sweep) })
+	c.watchers.Go(func() { repeat(ctx, time.Hour, tidy) })
+}
+
+// repeat makes a query at an interval until ctx is done. While the server is slow, a short interval
+// grows to a second, or the queries of many hosts would leave it no time for their work.
+func repeat(ctx context.Context, interval time.Duration, query func(context.Context) error) {
+	const pausePerQueryTime = 50
+	pause := interval
+	for {
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return
+		}
+		began := time.Now()
+		_ = query(ctx) // nothing is lost, and the calls that need the database report why
+		pause = max(interval, min(pausePerQueryTime*time.Since(began), time.Second))
 	}
-	repeat(inboxDelay, c.checkInboxes)
-	repeat(c.lease/4, c.sweep)
-	repeat(time.Hour, func(ctx context.Context) error { return c.retry(ctx, c.tidy) })
 }
 
 // sweep wakes the domains in which a host is overdue, so that no later call has to wait for a dead
