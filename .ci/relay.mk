@@ -5,7 +5,7 @@ RELAY_BENCHTIME ?= 1x
 RELAY_NPM = $(addprefix @modelcontextprotocol/,conformance@0.1.16 sdk@1.32.2 \
   server-everything@2026.8.31 server-filesystem@2026.8.31)
 
-relay:               ## keywave mcp with the conformance suite and published servers, which are installed in a temporary folder
+relay:               ## every form of MCP with the conformance suite and published servers, which are installed in a temporary folder
 	@set -e; dir=$$(mktemp -d); trap 'rm -rf "$$dir"' EXIT; \
 	if ! { command -v npm && node -e 'process.exit(+(parseInt(process.versions.node) < 22))'; } >/dev/null 2>&1; then \
 	  command -v micromamba >/dev/null || { \

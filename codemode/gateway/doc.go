@@ -26,23 +26,23 @@
 // The calls of one client give the results of running them one by one. A tool without a rule runs
 // alone among them: a rule, trustHints or isolated makes it faster (see package tool/mcp). A
 // program waits for earlier calls that write, and later ones wait for it. With [Config.Allow], it
-// runs alone.
+// runs alone. An immediate tool waits for nothing.
 //
 // Each client has server processes of its own. Package exec/machine keeps the conflicting calls of
-// clients apart, and those of keywave agent. For other clients, a tool without a rule holds up only
-// its own server in the same configuration.
+// all forms of keywave apart. For other clients, a tool without a rule holds up only
+// its own server, within its [mcp.Scope], and the local paths in its arguments.
 //
 // That protects single calls, such as two edits of one file. A client that reads a file and later
 // writes all of it still overwrites what another one has done in between, also within a program.
 // The client's built-in tools do not pass through the gateway.
 //
-// A server may go on with a call that was cancelled. Unless its tool only reads, conflicting calls
-// wait for the server's answer, at most 30 seconds or [mcp.Server.CancelWait].
+// A server may go on with a call after a cancel, a timeout or a lost connection. Unless the call
+// only reads, conflicting calls wait for its answer, at most 30 seconds or [mcp.Server.CancelWait].
 //
 // # Limits
 //
 // At most 64 calls of a client run at once or wait for it to read their results, and 500 requests
-// can be without a response. A result or request can have 16 MB; a larger request ends [Run] with
-// an error. A request with the id of an open one is dropped with a warning. With a
-// [sdk.StdioTransport] or [sdk.IOTransport], a line that is no message gets an error response.
+// can be without a response. A result or request can have 16 MB; a larger one fails its call.
+// A request with the id of an open one is refused. With a [sdk.StdioTransport] or
+// [sdk.IOTransport], a line that is no message gets an error response.
 package gateway

@@ -11,20 +11,24 @@
 //
 // # Which calls overlap
 //
-// Servers do not say which of their calls can run at the same time, so their operator declares it. A tool without a rule runs
-// alone. Rules for the reference servers filesystem, memory, git, fetch and sqlite are built in. Rules for other servers stand in
-// the same file, in the member keywave, which MCP clients ignore:
+// Servers do not say which of their calls can run at the same time, so their operator declares it.
+// A tool without a rule runs alone. [KnownRules] are built in. Rules for other servers stand in the
+// same file, in the member keywave, which MCP clients ignore:
 //
 //	{"mcpServers": {
 //	  "files": {"command": "npx", "args": ["-y", "@modelcontextprotocol/server-filesystem", "/home/me/src"]},
 //	  "notes": {"command": "my-file-server", "keywave": {"rules": "filesystem"}},
-//	  "tasks": {"command": "tasks", "keywave": {"rules": {"get_task": {"reads": [{"key": "task", "of": "id"}]}}}},
-//	  "music": {"command": "music", "keywave": {"isolated": true}},
+//	  "tasks": {"command": "tasks", "keywave": {"rules": {"get_task": {"reads": [{"key": "tasks"}]}}}},
+//	  "music": {"command": "music", "keywave": {"isolated": true, "scope": "client"}},
 //	  "wiki":  {"url": "https://wiki.example.com/mcp", "keywave": {"trustHints": true, "timeout": "30m"}}
 //	}}
 //
 // Package tool/rules describes rules, and [Server] the other members. The paths in calls are those of this machine, and links are
 // followed.
+//
+// Each call also claims a key below "server/" that stands for the server's command or URL, and a
+// call without a rule claims the local paths in its arguments. In a domain of package exec/machine,
+// it therefore waits for other clients of that server, including keywave mcp. [Scope] narrows that.
 //
 // # Configurations
 //
@@ -52,16 +56,16 @@
 //
 // # Servers that fail
 //
-// A connection begins with initialize, which old servers need. If that is refused, server/discover
-// is tried, and after HTTP 400, 404 or 405 also SSE. If a session has expired, a new one begins and
-// gets the calls that the old one has refused.
+// A connection begins with initialize, which old servers need. After HTTP 400, 404 or 405, SSE is
+// tried, and if initialize is refused, server/discover. If a server has lost the session, a new one
+// begins and gets the calls that the old one has refused.
 //
-// If the connection to a server ends, the Client connects again after a pause. Until then, calls of
+// If the process of a server ends, the Client starts it again after a pause. Until then, calls of
 // its tools fail. A call that can have run is never repeated: if the connection ends meanwhile, its
 // result says that it may have had an effect. If a result has more than 16 MB, only its call fails.
 //
-// A call that is cancelled is cancelled at the server too. But servers do not say when such a call has stopped, so the next call
-// can overlap the rest of it, unless [Server.CancelWait] is long enough.
+// A server can go on with a call after a cancel, a timeout or a lost connection. Set
+// [Server.CancelWait], so that the next call does not overlap the rest of it.
 //
 // # What a server gets
 //

@@ -116,6 +116,20 @@ var formScenarios = []struct {
 		s.gets(s.client, `"progress":1`)
 		s.finish(s.client, call)
 	}},
+	{name: "a repeated call is not overtaken", run: func(s formTrial) {
+		s.client.send(`change {"a":1}`, `change {"a":2}`)
+		s.nextCall().result(`{"resultType":"input_required","requestState":"s"}`)
+		if s.client.form == relayForm { // in the other forms, keywave repeats the call
+			s.gets(s.client, "input_required")
+			s.noCall()
+			s.client.request("tools/call", `{"name":"change","arguments":{"a":1},"requestState":"s"}`)
+		}
+		repeat := s.nextCall()
+		require.JSONEq(s, `{"a":1}`, string(repeat.Params.Arguments))
+		repeat.answer("finished")
+		s.finish(s.client, s.nextCall())
+		s.gets(s.client, "finished")
+	}},
 	{name: "a printed record ends no call", run: func(s formTrial) {
 		s.client.send("change")
 		call := s.nextCall()

@@ -233,6 +233,8 @@ func TestPublishedServerGetsCallsInTheirOrder(t *testing.T) {
 // BenchmarkPublishedServer reports the throughput of 8 independent calls at a time through the
 // relay, as a share of the direct one. The control is cat in place of the relay, which is what
 // anything between client and server costs. The ways take turns, so that load affects all.
+//
+// KEYWAVE_RELAY_BASELINE can name another build of keywave, which is then the control.
 func BenchmarkPublishedServer(b *testing.B) {
 	dir := b.TempDir()
 	for _, tt := range []struct{ name, server, argument, tool, arguments string }{
@@ -245,7 +247,11 @@ func BenchmarkPublishedServer(b *testing.B) {
 		b.Run(tt.name, func(b *testing.B) {
 			server := published(b, "mcp-server-"+tt.server)
 			direct, relayed := bothWays(b, dir, server, tt.argument)
-			copied := fullClient(b, dir, exec.Command("sh", "-c", `cat | "$0" "$1" | cat`, server, tt.argument))
+			between, metric := exec.Command("sh", "-c", `cat | "$0" "$1" | cat`, server, tt.argument), "cat-of-direct"
+			if baseline := os.Getenv("KEYWAVE_RELAY_BASELINE"); baseline != "" {
+				between, metric = exec.Command(baseline, "mcp", "--", server, tt.argument), "baseline-of-direct"
+			}
+			copied := fullClient(b, dir, between)
 			const workers, each = 8, 4
 			round := func(c *sdk.ClientSession) float64 {
 				start := time.Now()
@@ -268,7 +274,7 @@ func BenchmarkPublishedServer(b *testing.B) {
 				control += round(copied)
 			}
 			b.ReportMetric(without/with, "of-direct")
-			b.ReportMetric(without/control, "cat-of-direct")
+			b.ReportMetric(without/control, metric)
 			b.ReportMetric(float64(b.N*workers*each)/with, "calls/s")
 		})
 	}

@@ -95,6 +95,18 @@ func TestRelayPassesOnSignals(t *testing.T) {
 	}
 }
 
+// The pipe ends when the last process has gone that has it as its standard error.
+func TestRelayEndsWhatItsServerHasStarted(t *testing.T) {
+	t.Parallel()
+	cmd := relayCommand(t, "--", "sh", "-c", "(echo {}; sleep 30; echo survived >&2); true")
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
+	startAndReadLine(t, cmd)
+	require.NoError(t, cmd.Process.Signal(syscall.SIGTERM))
+	_ = cmd.Wait()
+	assert.NotContains(t, stderr.String(), "survived")
+}
+
 func TestRelayExplainsTools(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "rules.json")
 	require.NoError(t, os.WriteFile(file, []byte(`{"read": {"reads": [{"key": "count"}]}}`), 0o600))
@@ -116,6 +128,8 @@ func TestRelayRefusesWrongCommandLines(t *testing.T) {
 		"--config c --rules r":             "need a command or --url",
 		"--rules missing.json -- true":     "missing.json",
 		"--header A:b -- true":             "needs --url",
+		"--scope project -- true":          "must be one of",
+		"--cancel-wait 0s -- true":         "above zero",
 		"--url mcp":                        "want a URL",
 		"--url mcp --header token":         "want 'Name: value'",
 		"--url mcp --header A:${NO_TOKEN}": "${NO_TOKEN} is not set",

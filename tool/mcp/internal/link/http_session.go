@@ -102,7 +102,7 @@ func (r *Remote) checkedSession() *session {
 		return old
 	}
 	renewed := r.newSession()
-	if err := r.repeatStart(old, renewed); err != nil {
+	if err := r.repeatStart(old, renewed, status); err != nil {
 		r.deleteSession(renewed)
 		return old
 	}
@@ -116,8 +116,8 @@ func (r *Remote) checkedSession() *session {
 	return renewed
 }
 
-// repeatStart begins a session as the client has begun the old one.
-func (r *Remote) repeatStart(old, s *session) error {
+// repeatStart begins a session as the client has begun the old one, whose ping got oldStatus.
+func (r *Remote) repeatStart(old, s *session, oldStatus int) error {
 	if old.endpoint != "" {
 		r.openEndpoint(s)
 	}
@@ -131,7 +131,8 @@ func (r *Remote) repeatStart(old, s *session) error {
 	if failure := r.confirmSession(initialized, s); failure != nil {
 		return failure
 	}
-	if _, refused := r.ping(s); refused {
+	status, refused := r.ping(s)
+	if refused && status == oldStatus {
 		return errRefusesPings
 	}
 	return nil
