@@ -45,7 +45,8 @@
 // # What it can miss
 //
 // A mistake stays hidden if no call reaches it. If cancelling an order refunds a gift card, the
-// fresh world needs an order that was paid with one. Effects that are neither in a result nor in
+// fresh world needs an order that was paid with one. It must also be small: the variations of an
+// argument reach some dozens of records, and 64 at most. Effects that are neither in a result nor in
 // the digest, such as a sent mail, are not compared.
 //
 // Some calls give the same results in either order, and go wrong only if they overlap at the wrong

@@ -96,9 +96,31 @@ func (c *checker[W]) probeVariations(t rapid.TB, v varier, seeds []tool.Call, li
 	var lists [][]tool.Call
 	for _, tested := range c.source.tools {
 		untried := filter(v.calls(tested, seeds), func(call tool.Call) bool { return !tried[call] })
-		lists = append(lists, first(limit, untried))
+		lists = append(lists, c.choose(t, untried, limit))
 	}
 	c.addProbes(c.probe(t, interleave(lists), seeds))
+}
+
+// choose returns at most limit calls. It keeps half of the places for calls with different claims,
+// so that a tool with many arguments still reaches many records.
+func (c *checker[W]) choose(t rapid.TB, calls []tool.Call, limit int) []tool.Call {
+	if len(calls) <= limit {
+		return calls
+	}
+	w := c.open(t)
+	defer w.close()
+	var novel, others []tool.Call
+	seen := map[string]bool{}
+	for i, class := range w.classify(first(5*limit, calls)...) {
+		key := fmt.Sprint(class)
+		if seen[key] {
+			others = append(others, calls[i])
+		} else {
+			novel = append(novel, calls[i])
+		}
+		seen[key] = true
+	}
+	return first(limit, interleave([][]tool.Call{novel, others}))
 }
 
 // withoutNonsense drops the failed calls with an argument that means nothing in this world, such
@@ -245,8 +267,10 @@ func (c *checker[W]) noteUnclaimed(w *instance, calls []tool.Call) {
 }
 
 // sortByNovelty moves the probes that repeat an earlier one to the end, where a budget cuts first.
+// A call that changes more or less than its tool usually does comes early.
 func sortByNovelty(probes []*probe) {
 	count := map[string]int{}
+	alike := map[*probe]int{}
 	for _, p := range probes {
 		kind := fmt.Sprint(p.call.Name, p.class, p.result.failed)
 		for _, change := range p.changes {
@@ -254,6 +278,10 @@ func sortByNovelty(probes []*probe) {
 		}
 		p.repeats = count[kind]
 		count[kind]++
+
+		size := fmt.Sprint(p.call.Name, p.result.failed, len(p.changes), p.repeats)
+		alike[p] = count[size]
+		count[size]++
 	}
-	slices.SortStableFunc(probes, func(a, b *probe) int { return a.repeats - b.repeats })
+	slices.SortStableFunc(probes, func(a, b *probe) int { return cmp.Or(a.repeats-b.repeats, alike[a]-alike[b]) })
 }

@@ -103,12 +103,6 @@ func TestPlantedMistakes(t *testing.T) {
 	t.Run("right/files", func(t *testing.T) { assert.Zero(t, timesFound(t, folderFixture, mistake{}, *seeds)) })
 }
 
-func TestOneExampleLeadsToOtherRecordsFlagsAndSpellings(t *testing.T) {
-	for _, m := range deskMistakes[:3] {
-		assert.Equal(t, 1, timesFound(t, deskFixture(direct), m, 1), m.name)
-	}
-}
-
 // timesFound returns with how many seeds a test fails. A seed draws examples and random messages.
 func timesFound(t *testing.T, check fixture, m mistake, seeds int) (found int) {
 	for seed := 1; seed <= seeds; seed++ {

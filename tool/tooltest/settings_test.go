@@ -53,6 +53,12 @@ func (k *kit) check(t testing.TB) { tooltest.Check(t, k.world, k.tools) }
 
 var titleAsRead = mistake{tool: "set_title", classify: readsTicket}
 
+func TestOneExampleLeadsToOtherRecordsFlagsAndSpellings(t *testing.T) {
+	for _, m := range deskMistakes[:3] {
+		assert.Regexp(t, m.advice, failing.Report(t, newKit(t, m, m.tool, "get_user", "get_comments").check))
+	}
+}
+
 func TestAToolThatNeverSucceedsHidesNoFinding(t *testing.T) {
 	k := newKit(t, titleAsRead, "get_ticket", "get_user", "set_title")
 	k.world.Examples = slices.Delete(k.world.Examples, 1, 2)
@@ -93,6 +99,26 @@ func TestARecordedCallCanNeedAnEarlierOne(t *testing.T) {
 	report := failing.Report(t, k.check)
 	assert.Contains(t, report, `let transfer also claim plan.Writes("users/bob@example.com")`)
 	assert.NotContains(t, report, "No call of")
+}
+
+func TestFindsTheOneSpecialRecordAmongThirty(t *testing.T) {
+	k := newKit(t, mistake{tool: "delete_ticket", classify: writesTicket}, "delete_ticket", "get_user")
+	k.world.New = func() (*desk, error) {
+		d, err := newDesk()
+		for i := range 30 {
+			d.Tickets[ticketID(i)] = &ticket{Owner: emails[0]}
+		}
+		d.Tickets[ticketID(29)].Fee = 20
+		return d, err
+	}
+	run := k.run
+	k.run = func(ctx context.Context, name string, in arguments) (string, error) {
+		if name == "delete_ticket" {
+			run(ctx, "set_status", arguments{ID: in.ID, Status: "refunded"})
+		}
+		return run(ctx, name, in)
+	}
+	assert.Contains(t, failing.Report(t, k.check), `"T-130"`)
 }
 
 func TestValuesAreSpelledInOtherWays(t *testing.T) {

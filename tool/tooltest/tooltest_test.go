@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-var world = tooltest.World[*notes]{New: newNotes, Digest: (*notes).dump}
+var world = tooltest.World[*notes]{New: newNotes, Digest: (*notes).dump, Pairs: 30}
 
 func TestHonestToolsPass(t *testing.T) { tooltest.Check(t, world, notesTools) }
 

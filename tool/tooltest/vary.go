@@ -43,7 +43,9 @@ func (v varier) calls(tested *tool.Tool, examples []tool.Call) []tool.Call {
 		}
 	}
 	var calls []tool.Call
-	for _, varied := range slices.Concat(variations, interleave(twice)) {
+	early := first(maxVariations/2, variations)
+	late := interleave([][]variation{variations[len(early):], interleave(twice)})
+	for _, varied := range slices.Concat(early, late) {
 		calls = append(calls, tool.Call{Name: tested.Name, Arguments: encode(varied.value)})
 	}
 	return distinct(calls)

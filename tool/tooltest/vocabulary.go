@@ -30,8 +30,9 @@ type term struct {
 
 // These bound how many other values replace one value.
 const (
-	maxForName = 12 // one that occurs in the state
-	maxForText = 4  // any other
+	maxLikely  = 64 // for a name, such as the ids of the other orders
+	maxForName = 12 // for a name, if fewer are likely
+	maxForText = 4
 )
 
 func newVocabulary(examples []*probe, state string, words []string) *vocabulary {
@@ -112,11 +113,13 @@ func (t *term) isName() bool { return t.listed || len(t.neighbours) > 0 }
 // similar returns values that probably name the same kind of thing as the value of an argument.
 func (v *vocabulary) similar(argument, value string) []string {
 	original := v.term(value)
-	limit := maxForText
-	if original.isName() {
-		limit = maxForName
+	score := func(t *term) int { return t.likeness(argument, original) }
+	if !original.isName() {
+		return v.best(maxForText, score)
 	}
-	return v.best(limit, func(t *term) int { return t.likeness(argument, original) })
+	texts := v.best(maxLikely, score)
+	likely := filter(texts, func(text string) bool { return v.byText[text].isSameKind(original) })
+	return distinct(slices.Concat(first(maxForName, texts), likely))
 }
 
 // guesses returns values for an argument that an example does not have.
@@ -160,12 +163,23 @@ func (t *term) likeness(argument string, original *term) int {
 	case !sameArgument && isDigits(t.text) && len(t.text) > len(original.text)+1:
 		return 0 // A time stamp must not become a count or a number of seconds to wait.
 	}
-	sameColumn := false
-	for neighbour := range t.neighbours {
-		sameColumn = sameColumn || original.neighbours[neighbour]
-	}
-	return 1 + points(6, sameArgument) + points(4, sameColumn || bothListed) +
+	return 1 + points(6, sameArgument) + points(4, t.isSameKind(original)) +
 		points(2, len(t.arguments) > 0) + points(2, t.touched) + points(1, len(t.text) == len(original.text))
+}
+
+// isSameKind reports whether both terms are listed, have one distinctive shape, or stand beside the
+// same word in the state, as the values of one column do.
+func (t *term) isSameKind(other *term) bool {
+	distinctive := t.shape != shapeOf("word") && t.shape != shapeOf("1")
+	if t.listed && other.listed || distinctive && t.shape == other.shape {
+		return true
+	}
+	for neighbour := range t.neighbours {
+		if other.neighbours[neighbour] {
+			return true
+		}
+	}
+	return false
 }
 
 func points(n int, condition bool) int {
