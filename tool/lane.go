@@ -107,6 +107,9 @@ type Lane struct {
 	mu   sync.Mutex
 	jobs map[int]*job // by their index, until they are committed
 	next int          // the index of the next call
+
+	submission uint64 // of the last calls, see [Invocation.Submission]
+	seen       int    // how many results were known when those were made
 }
 
 var lanes, submissions atomic.Uint64 // the number of the last one
@@ -167,12 +170,14 @@ func (l *Lane) addMessage(seen int, calls []Call, done func(i int, r Result)) (*
 	if l.parent != nil {
 		since = 0 // a rejection counts for the rest of a program
 	}
-	submission := submissions.Add(1)
+	if l.submission == 0 || m.seen != l.seen {
+		l.submission, l.seen = submissions.Add(1), m.seen
+	}
 	now, jobs := time.Now(), make([]exec.Job, len(calls))
 	for i, c := range calls {
 		j := &job{
 			lane: l, message: m, index: l.next, made: now, name: c.Name,
-			call:      &Invocation{Index: l.next, Call: c, Submission: submission},
+			call:      &Invocation{Index: l.next, Call: c, Submission: l.submission},
 			reporting: make(chan struct{}, 1),
 		}
 		j.cancelled, j.cancel = context.WithCancelCause(context.Background())

@@ -107,7 +107,8 @@ type Invocation struct {
 	Deadline  time.Time       // zero: none
 
 	// Submission is a number, unique in the process, that the calls of one Run or [Lane.Submit]
-	// share. Whoever has made these calls did not know the result of any of them.
+	// share, as do those of [Lane.SubmitAfter] while no further result is seen. Whoever has made
+	// these calls did not know the result of any of them.
 	Submission uint64
 
 	problems  []string  // with the arguments

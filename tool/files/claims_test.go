@@ -1,6 +1,7 @@
 package files
 
 import (
+	"os"
 	"testing"
 	"testing/fstest"
 
@@ -15,6 +16,9 @@ func TestClaimsAreEnough(t *testing.T) {
 	text := []any{"one", "two", "a"}
 	world.Values = map[string][]any{
 		"content": text, "old": text, "new": text, "pattern": {"one", "*"}, "version": {absent, versionOf([]byte("two"))},
+	}
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+		world.Pairs = -1
 	}
 	tooltest.Check(t, world, func(root *keys.Root) ([]*tool.Tool, error) { return New(root) })
 }

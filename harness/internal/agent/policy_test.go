@@ -68,6 +68,23 @@ func TestNobodyIsAskedAboutACallThatIsCertainToFail(t *testing.T) {
 	}
 }
 
+func TestACallThatIsCertainToFailUsesUpItsPipedAnswer(t *testing.T) {
+	h := hostWithFiles(t, Flags{})
+	require.NoError(t, os.WriteFile("answers", []byte("y\nn\n"), 0o600))
+	answers, err := os.Open("answers")
+	require.NoError(t, err)
+	defer answers.Close()
+	defer func(old *os.File) { os.Stdin = old }(os.Stdin)
+	os.Stdin = answers
+	h.Screen = screen.New(h.setup.Out, true)
+	results, err := h.pipeline().Run(t.Context(), h.tools, []tool.Call{
+		{Name: "remove", Arguments: `{"path":"missing"}`}, {Name: "remove", Arguments: `{"path":"a"}`},
+	})
+	require.NoError(t, err)
+	assert.Equal(t, tool.NotRun, results[0].Code)
+	assert.Equal(t, tool.ApprovalRejected, results[1].Code)
+}
+
 func TestProgramsReplaceOnlyWhatTheyOrTheModelHaveRead(t *testing.T) {
 	const read, write = `tools.read({path: "a"})`, `tools.write({path: "a", content: "two"})`
 	for _, tt := range []struct {
@@ -75,6 +92,7 @@ func TestProgramsReplaceOnlyWhatTheyOrTheModelHaveRead(t *testing.T) {
 		want     string
 	}{
 		{[]string{`await tools.shell({command: "cat a"}); await ` + write}, "one"},
+		{[]string{"await Promise.all([" + read + ", " + write + "])"}, "one"},
 		{[]string{"return await " + read, "await " + write}, "one"},
 		{[]string{"await " + read + "; await " + write}, "two"},
 	} {
