@@ -74,8 +74,7 @@ func (t *Tracer) Observe(ctx context.Context, of adapter.Call, at exec.Caller) (
 			failure = toolError
 			t.start(c, plan.Call{}, now)
 		case errors.Is(e.Err, exec.ErrPaused):
-			c.span.SetAttributes(attribute.Bool("keywave.paused", true))
-			t.end(c, "", now)
+			t.pause(c, now)
 		case e.Err != nil:
 			t.end(c, failure, now)
 		default:
@@ -126,6 +125,8 @@ func (t *Tracer) record(ctx context.Context, e tool.Event) *call {
 		t.wait(c, e.Wait, e.Time)
 	case e.Stage == tool.Started:
 		t.start(c, e.Call.Class, e.Time)
+	case e.Result.Code == tool.Pending:
+		t.pause(c, e.Time)
 	case e.Result.IsError:
 		t.end(c, cmp.Or(e.Result.Code, toolError), e.Time)
 	default:

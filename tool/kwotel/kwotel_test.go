@@ -141,6 +141,27 @@ func TestPipelineRecordsTheDescription(t *testing.T) {
 	})
 }
 
+func TestPostponedCallIsNoFailure(t *testing.T) {
+	run := func(context.Context, struct{}) (string, error) { return "", nil }
+	refund, err := tool.New(tool.Spec[struct{}, string]{Name: "refund", Run: run})
+	require.NoError(t, err)
+	tools, err := tool.NewSet(refund)
+	require.NoError(t, err)
+	p := &tool.Pipeline{
+		Policy: func(context.Context, *tool.Invocation) (tool.Verdict, error) {
+			return tool.Verdict{Action: tool.Ask}, nil
+		},
+		Approve: func(context.Context, tool.Question) (tool.Answer, error) { return tool.Answer{}, tool.ErrPending },
+	}
+	exporter := tracetest.NewInMemoryExporter()
+	New(sdk.NewTracerProvider(sdk.WithSyncer(exporter))).Install(p)
+	_, err = p.Run(t.Context(), tools, []tool.Call{{ID: "1", Name: "refund"}})
+	require.ErrorIs(t, err, tool.ErrPending)
+	span := exporter.GetSpans()[0]
+	assert.Equal(t, codes.Unset, span.Status.Code)
+	assert.Equal(t, "true", values(span.Attributes)["keywave.paused"])
+}
+
 func TestEndedCallsAreForgotten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tracer := New(sdk.NewTracerProvider())

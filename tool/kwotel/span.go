@@ -96,6 +96,12 @@ func (t *Tracer) start(c *call, class plan.Call, at time.Time) {
 	c.class, c.started = class, at
 }
 
+// pause ends the span of a call that will go on later, in a new span.
+func (t *Tracer) pause(c *call, at time.Time) {
+	c.span.SetAttributes(attribute.Bool("keywave.paused", true))
+	t.end(c, "", at)
+}
+
 func (t *Tracer) end(c *call, failure tool.Code, at time.Time) {
 	defer c.span.End(trace.WithTimestamp(at)) // without the lock, because it may export
 	t.mu.Lock()
