@@ -11,12 +11,16 @@ import (
 // doubt returns why a call will probably be refused by its framework or tool, or nil.
 func (g *Guard) doubt(ctx context.Context, c Call, facts hint.Facts) error {
 	_, hasOwnRule := g.config.Rules[c.Name]
-	switch {
-	case facts.UnknownTool && !hasOwnRule && !g.config.hasFunc(c.Name):
+	isDeclaredByName := hasOwnRule || g.config.hasFunc(c.Name)
+	if facts.UnknownTool && !isDeclaredByName {
 		return hint.ErrUnknownTool
-	case facts.Enforced:
-		return facts.Validate()
-	case g.config.ContextFuncs[c.Name] != nil:
+	}
+	if facts.Enforced {
+		if err := facts.Validate(); err != nil {
+			return err
+		}
+	}
+	if g.config.ContextFuncs[c.Name] != nil {
 		return nil // it refuses bad arguments itself, and to ask it here would cost a look-up
 	}
 	class, err := g.ClassifyContext(ctx, c)

@@ -39,9 +39,9 @@ type Config struct {
 	// start where they do for the tools: if that is a subdirectory, use [keys.Root.At].
 	Root rules.Paths
 
-	// RootContext replaces Root if the directory depends on the session. It is called for tools
-	// whose rule has a path, as often as a [ContextFunc]. Return a root that is already open: the
-	// guard does not close it. With an error, the call is not run.
+	// RootContext replaces Root if the directory depends on the session. It is called several times
+	// for each call whose rule has a path, so return a root that is already open. The guard does
+	// not close it. With an error, the call is not run.
 	RootContext func(ctx context.Context) (rules.Paths, error)
 
 	// Funcs declares tools, by their names, for which no rule fits. It takes precedence over Rules.

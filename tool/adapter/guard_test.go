@@ -84,6 +84,7 @@ func TestDoubtfulCallFailsOnlyInsteadOfWaiting(t *testing.T) {
 		"undecodable":              {adapter.Call{Name: "typed", Arguments: `{"n": ""}`}, hint.Facts{}, true},
 		"invalid, with exact keys": {edit("", "a"), hint.Facts{Validate: invalid}, false},
 		"the same, enforced":       {edit("", "a"), hint.Facts{Validate: invalid, Enforced: true}, true},
+		"undecodable, yet valid":   {adapter.Call{Name: "typed", Arguments: `{"n": 1e30}`}, hint.Facts{Validate: valid, Enforced: true}, true},
 		"invalid misfit":           {adapter.Call{Name: "edit"}, hint.Facts{Validate: invalid}, true},
 		"valid misfit":             {adapter.Call{Name: "edit"}, hint.Facts{Validate: valid}, false},
 		"invalid and exclusive":    {adapter.Call{Name: "hidden"}, hint.Facts{Validate: invalid}, true},

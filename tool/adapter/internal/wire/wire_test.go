@@ -9,11 +9,13 @@ import (
 	"testing"
 	"testing/iotest"
 	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/tool/adapter"
+	"github.com/keywave-go/keywave/tool/adapter/internal/hint"
 	"github.com/keywave-go/keywave/tool/adapter/internal/wire"
 )
 
@@ -67,4 +69,27 @@ func TestRepeatedID(t *testing.T) {
 		send(1, 2)
 		require.ErrorIs(t, serve(2), exec.ErrAbsent, "after its response, an id gets a place again")
 	})
+}
+
+// For a client of an older protocol, mcp-go asks for the input itself, and that can fail.
+func TestOnlyInputRequiredKeepsThePlace(t *testing.T) {
+	const calls = `{"id":1,"method":"tools/call"}` + "\n" + `{"id":2,"method":"tools/call"}` + "\n"
+	for response, wait := range map[string]time.Duration{
+		`{"id":1,"result":{"resultType":"input_required"}}`: 2 * time.Minute,
+		`{"id":1,"error":{}}`:                               0,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			guard, err := adapter.New(adapter.Config{})
+			require.NoError(t, err)
+			ctx, in, out := wire.Tap(t.Context(), guard, strings.NewReader(calls), io.Discard)
+			_, err = io.ReadAll(in)
+			require.NoError(t, err)
+			ask := func(context.Context) error { return hint.ErrInputRequired }
+			require.NoError(t, wire.Run(ctx, guard, adapter.Call{ID: "1"}, ask))
+			fmt.Fprint(out, response)
+			start := time.Now()
+			require.NoError(t, wire.Run(ctx, guard, adapter.Call{ID: "2"}, func(context.Context) error { return nil }))
+			require.Equal(t, wait, time.Since(start))
+		})
+	}
 }
