@@ -105,7 +105,7 @@ type serverError struct {
 	status     int
 	body       []byte
 	retryAfter string // the header
-	final      bool   // a code of the Responses API names the cause
+	final      bool   // a code of the Responses API names a rule of the provider
 }
 
 var (
@@ -141,6 +141,9 @@ func errorInAnswer(body []byte) *serverError {
 // serverTrouble matches the codes of the Responses API that do not blame the request.
 var serverTrouble = regexp.MustCompile(`(?i)server|internal|upstream|overload|unavailable|timeout|slow|^\d*$`)
 
+// providerRule matches the codes of requests that are forbidden, and so are not sent in another form.
+var providerRule = regexp.MustCompile(`policy|residency`)
+
 // streamError returns an error that came within the answer. Responses keeps adding codes for
 // refusals, so there an unknown code is taken for one. Servers for chats share no codes.
 func (a *answer) streamError(body []byte) error {
@@ -149,7 +152,7 @@ func (a *answer) streamError(body []byte) error {
 		s.member("type") == "server_error"
 	if a.responds && !temporary && !statusMember.Match(body) {
 		s.status = http.StatusBadRequest
-		s.final = true
+		s.final = providerRule.MatchString(s.member("code"))
 	}
 	return s
 }

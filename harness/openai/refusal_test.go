@@ -83,7 +83,7 @@ func TestWhichRefusalsAreFinalOrUnexplained(t *testing.T) {
 		"outage":       {whole(503, "No."), 4, false},
 		"policy":       {failed("bio_policy"), 1, false},
 		"residency":    {failed("data_residency_mismatch"), 1, false},
-		"a new code":   {failed("wrong_moon"), 1, false},
+		"a new code":   {failed("wrong_moon"), 1, true},
 		"server error": {failed("server_error"), 4, false},
 		"timeout":      {failed("vector_store_timeout"), 4, false},
 		"no code":      {failed(""), 4, false},
