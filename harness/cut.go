@@ -19,6 +19,10 @@ type cutter struct {
 	logged session.Cut // the cut in the log
 	now    session.Cut // the candidate
 	newest int         // the number of the last step that has an answer
+
+	// guessing says that the length is only a possible cause of a refusal. That is no reason to
+	// clip messages which the model has answered.
+	guessing bool
 }
 
 func newCutter(v *session.View, now session.Cut) cutter {

@@ -20,25 +20,40 @@ type longMessages struct {
 }
 
 func (c cutter) longMessages() (long longMessages) {
+	add := func(t *session.Turn, messages []*session.UserMessage) {
+		for _, m := range messages {
+			if c.now.Messages[m.Seq] > 0 || messageBytes(m) <= keptOfMessage+minResult {
+				continue
+			}
+			if t.Ended.IsZero() {
+				long.current = append(long.current, m)
+			} else {
+				long.unanswered = append(long.unanswered, m)
+			}
+		}
+	}
 	for _, t := range c.turns {
 		for _, s := range t.Steps {
-			for _, m := range s.Told {
-				if c.now.Messages[m.Seq] > 0 || messageBytes(m) <= keptOfMessage+minResult {
-					continue
-				}
-				if t.Ended.IsZero() {
-					long.current = append(long.current, m)
-				} else {
-					long.unanswered = append(long.unanswered, m)
-				}
-			}
+			add(t, s.Told)
 			if s.Message != nil && !cutOffAtOnce(*s.Message) {
 				long.answered = append(long.answered, long.unanswered...)
 				long.unanswered = nil
 			}
+			add(t, refusals(s.Calls))
 		}
 	}
 	return long
+}
+
+// refusals returns what a person has said when refusing these calls or their inner calls.
+func refusals(calls []*session.Call) (messages []*session.UserMessage) {
+	for _, c := range calls {
+		if c.Refusal != nil {
+			messages = append(messages, c.Refusal)
+		}
+		messages = append(messages, refusals(c.Calls)...)
+	}
+	return messages
 }
 
 // clipMessages returns a cut that clips messages of the user, or false if none may be clipped. It
@@ -47,7 +62,7 @@ func (c cutter) clipMessages() (session.Cut, bool) {
 	long := c.longMessages()
 	candidates := long.unanswered
 	// A long new message gets an error instead of displacing what the user has said before.
-	if len(candidates) == 0 && len(long.current) == 0 {
+	if len(candidates) == 0 && len(long.current) == 0 && !c.guessing {
 		candidates = long.answered
 	}
 	if len(candidates) == 0 {

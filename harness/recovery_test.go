@@ -145,3 +145,74 @@ func TestFullContextThatTheServerDoesNotName(t *testing.T) {
 		})
 	}
 }
+
+func TestLongReasonOfARefusalDoesNotEndASession(t *testing.T) {
+	reason := "no, see " + strings.Repeat("log line\n", 10_000) + "and keep it"
+	remove := free(t, "remove", takes(0))
+	pipeline := &tool.Pipeline{
+		Policy:  askAbout("remove"),
+		Approve: func(context.Context, tool.Question) (tool.Answer, error) { return tool.Answer{Text: reason}, nil },
+	}
+	for _, called := range []*tool.Tool{remove, silentProgram(t, remove)} {
+		answers := &script{messages: []session.Message{calls(called.Name)}}
+		model := func(ctx context.Context, r harness.Request) (session.Message, error) {
+			if tokens(r.Messages) > 8000 {
+				return session.Message{}, harness.ErrTooLong
+			}
+			return answers.model(ctx, r)
+		}
+		agent, log, _ := newAgent(t, harness.Config{Model: model, Tools: newSet(t, called), Pipeline: pipeline})
+		_, err := agent.Ask(t.Context(), "tidy up")
+		assert.ErrorContains(t, err, "go on")
+		_, err = agent.Continue(t.Context())
+		require.NoError(t, err)
+		assert.Regexp(t, `(?s)has refused remove.*no, see .*left out.*and keep it`, textOf(log.Messages()))
+	}
+}
+
+func TestRefusalThatPassesByItselfCutsNothing(t *testing.T) {
+	for _, refusal := range []error{errUnexplained, nil} {
+		requests := 0
+		model := func(context.Context, harness.Request) (session.Message, error) {
+			requests++
+			switch {
+			case requests < 5:
+				return calls("read"), nil
+			case requests == 5:
+				return session.Message{CutOff: true, StopReason: "MALFORMED_FUNCTION_CALL"}, refusal
+			}
+			return says("done"), nil
+		}
+		read := free(t, "read", func(context.Context) (string, error) { return strings.Repeat("x", 3000), nil })
+		agent, log, _ := newAgent(t, harness.Config{Model: model, Tools: newSet(t, read)})
+		_, err := agent.Ask(t.Context(), "the task")
+		require.NoError(t, err)
+		assert.Empty(t, story(t, log, session.Shortened))
+	}
+}
+
+// A wrong setting is refused whatever the length, and each try counts against the user's limits.
+func TestRefusalForAnotherCauseCostsFewRequests(t *testing.T) {
+	refuses, refusals := false, 0
+	model := func(_ context.Context, r harness.Request) (session.Message, error) {
+		if refuses {
+			refusals++
+			return session.Message{}, errUnexplained
+		}
+		if r.Messages[len(r.Messages)-1].Role == session.RoleUser {
+			return calls("read"), nil
+		}
+		return says("done"), nil
+	}
+	read := free(t, "read", func(context.Context) (string, error) { return strings.Repeat("x", 10_000), nil })
+	agent, log, _ := newAgent(t, harness.Config{Model: model, Tools: newSet(t, read)})
+	for range 16 {
+		_, err := agent.Ask(t.Context(), strings.Repeat("a rule. ", 500))
+		require.NoError(t, err)
+	}
+	refuses = true
+	_, err := agent.Ask(t.Context(), "go on")
+	require.ErrorIs(t, err, errUnexplained)
+	assert.LessOrEqual(t, refusals, 15)
+	assert.Empty(t, story(t, log, session.Shortened))
+}

@@ -44,10 +44,17 @@ func (s *step) ask(r Request) (session.Message, error) {
 			}
 			if refused == nil {
 				refused = &got
+				if !got.tooLong() {
+					continue // a cut is permanent, so first see whether the same request fails again
+				}
 			}
 		}
 		found := false
-		s.log.View(func(v *session.View) { cut, found = newCutter(v, cut).next() })
+		s.log.View(func(v *session.View) {
+			c := newCutter(v, cut)
+			c.guessing = refused != nil && !refused.tooLong()
+			cut, found = c.next()
+		})
 		if !found {
 			return s.giveUp(refused)
 		}
@@ -99,19 +106,24 @@ func (s *step) recordCut(cut session.Cut, refused *response) error {
 
 // giveUp returns the outcome of a request that no cut has helped.
 func (s *step) giveUp(refused *response) (session.Message, error) {
+	const goOn = "go on, and the middle of your long message is left out"
+	hasLongMessage := false
+	s.log.View(func(v *session.View) { hasLongMessage = len(newCutter(v, v.Cut).longMessages().current) > 0 })
 	if !refused.tooLong() {
-		return refused.failure()
+		message, err := refused.failure()
+		if err != nil && hasLongMessage {
+			err = fmt.Errorf("%w; if the length is the cause, %s", err, goOn)
+		}
+		return message, err
 	}
 	err := refused.err
 	if !errors.Is(err, ErrTooLong) {
 		err = fmt.Errorf("%w: %w", ErrTooLong, err)
 	}
 	advice := "use a model with a larger context, fewer tools or a new session"
-	s.log.View(func(v *session.View) {
-		if len(newCutter(v, v.Cut).longMessages().current) > 0 {
-			advice = "use a model with a larger context, or go on, and the middle of your long message is left out"
-		}
-	})
+	if hasLongMessage {
+		advice = "use a model with a larger context, or " + goOn
+	}
 	return session.Message{}, fmt.Errorf(
 		"model: %w; the instructions, tools and messages of the user alone do not fit: %s", err, advice)
 }

@@ -20,7 +20,8 @@ type Cut struct {
 	// beginning and the end of the text.
 	Bytes map[int]int `json:"bytes,omitempty"`
 
-	// Messages says the same for messages of the user, by their Seq. All others stay whole.
+	// Messages says the same for messages of the user and reasons of refusals, by their Seq. All
+	// others stay whole.
 	Messages map[uint64]int `json:"messages,omitempty"`
 }
 
@@ -46,6 +47,11 @@ func (c Cut) result(step int, r *tool.Result) []tool.Block {
 		return []tool.Block{{Text: note}}
 	}
 	return clip(r.Content, c.Bytes[step], bytesLeftOut)
+}
+
+// message returns what stays of a person's words.
+func (c Cut) message(m *UserMessage) []tool.Block {
+	return clip(m.Content, c.Messages[m.Seq], messageLeftOut)
 }
 
 // clip returns at most limit bytes of content, and a note on the rest. 0 is no limit.

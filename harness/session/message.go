@@ -105,7 +105,7 @@ func (c *conversation) step(s *Step) {
 	}
 	for _, m := range s.Told {
 		c.noteGap()
-		c.user(clip(m.Content, c.cut.Messages[m.Seq], messageLeftOut)...)
+		c.user(c.cut.message(m)...)
 	}
 	if s.Message == nil {
 		return

@@ -24,10 +24,11 @@ func (c *conversation) repeatRefusals(s *Step) {
 		if c.showsRefusal(s, call) {
 			continue
 		}
-		if callsByReason[call.Reply] == nil {
-			reasons = append(reasons, call.Reply)
+		reason := Message{Content: c.cut.message(call.Refusal)}.Text()
+		if callsByReason[reason] == nil {
+			reasons = append(reasons, reason)
 		}
-		callsByReason[call.Reply] = append(callsByReason[call.Reply], call)
+		callsByReason[reason] = append(callsByReason[reason], call)
 	}
 	for _, reason := range reasons {
 		c.user(tool.Block{Text: describeRefusal(callsByReason[reason], reason)})
@@ -42,7 +43,8 @@ func (c *conversation) showsRefusal(s *Step, call *Call) bool {
 		return false
 	}
 	shown := tool.Result{Content: c.cut.result(c.steps, call.Result)}
-	return strings.Contains(shown.Text(), call.Reply)
+	reason := Message{Content: call.Refusal.Content}.Text()
+	return strings.Contains(shown.Text(), reason)
 }
 
 func describeRefusal(calls []*Call, reason string) string {

@@ -45,7 +45,7 @@ type Notice struct {
 
 // A UserMessage is what an agent was told.
 type UserMessage struct {
-	Seq     uint64       `json:"seq"` // of the Told event
+	Seq     uint64       `json:"seq"` // of the Told or Answered event
 	Time    time.Time    `json:"time"`
 	Content []tool.Block `json:"content"`
 }
@@ -90,13 +90,18 @@ type Call struct {
 	Asked     time.Time  `json:"asked,omitzero"`
 	Answered  time.Time  `json:"answered,omitzero"`
 	Allowed   bool       `json:"allowed,omitempty"`  // the answer
-	Reply     string     `json:"reply,omitempty"`    // what the person said with the answer
 	Always    bool       `json:"always,omitempty"`   // the answer also allows later calls of the tool
 	Scope     string     `json:"scope,omitempty"`    // of those calls, see [tool.Verdict]
 	Started   time.Time  `json:"started,omitzero"`   // zero: the body did not run
 	Progress  string     `json:"progress,omitempty"` // the last report of the body
 	Settled   time.Time  `json:"settled,omitzero"`
 	Committed time.Time  `json:"committed,omitzero"`
+
+	Fingerprint string `json:"fingerprint,omitempty"` // with Always, see [Event]
+
+	// Refusal is what a person said when refusing the call: one text, which can be empty. It is nil
+	// if nobody has refused the call.
+	Refusal *UserMessage `json:"refusal,omitempty"`
 
 	// Held is how long the result has waited for the commits of earlier calls. Otherwise, the time between Settled and
 	// Committed is spent on reviews and the log.
@@ -363,9 +368,10 @@ func (v *View) stage(e Event) error {
 }
 
 func (v *View) answered(c *Call, e Event) {
-	c.Answered, c.Allowed, c.Reply = e.Time, e.Allowed, e.Text
-	c.Always, c.Scope = e.Always, e.Scope
+	c.Answered, c.Allowed = e.Time, e.Allowed
+	c.Always, c.Scope, c.Fingerprint = e.Always, e.Scope, e.Fingerprint
 	if !e.Allowed && v.step != nil {
+		c.Refusal = &UserMessage{Seq: e.Seq, Time: e.Time, Content: []tool.Block{{Text: e.Text}}}
 		v.step.refused = append(v.step.refused, c)
 	}
 }
