@@ -30,7 +30,8 @@ type Config struct {
 
 	// Pipeline has the functions around each call. Agents can share one: each has its own line of
 	// questions, and "always" holds for the session in its log, also for later agents of that log.
-	// If the Pipeline has a Session, that decides instead, and nothing is restored from the log.
+	// These ask again if the tool's description or parameters, or the log's directory, have changed.
+	// If the Pipeline has a Session, that alone keeps the answers, and no agent restores them.
 	Pipeline *tool.Pipeline
 
 	Limit       int // how many bodies of a step run at the same time; 0: DefaultLimit

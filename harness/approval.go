@@ -3,7 +3,6 @@ package harness
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
@@ -27,35 +26,38 @@ func (a *Agent) Answer(ctx context.Context, questionID string, answer tool.Answe
 	defer a.turns.Release(1)
 	t := a.newTurn(ctx)
 	defer t.leave()
-	s, err := t.pausedStep(questionID)
+	s, question, err := t.pausedStep(questionID)
 	if err != nil {
 		return "", err
 	}
-	return t.run(func() (session.Message, []tool.Result, error) { return s.resume(questionID, answer) })
+	return t.run(func() (session.Message, []tool.Result, error) { return s.resume(question, answer) })
 }
 
-// pausedStep returns the step that has an open question, and makes t the current turn.
-func (t *turn) pausedStep(questionID string) (*step, error) {
+// pausedStep returns an open question and its step, and makes t the current turn.
+func (t *turn) pausedStep(questionID string) (*step, session.Question, error) {
 	t.mu.Lock() // so that Cancel finds either the open question or the turn
 	defer t.mu.Unlock()
 	at := ""
+	var question session.Question
 	t.log.View(func(v *session.View) {
-		if slices.ContainsFunc(v.Questions(), func(q session.Question) bool { return q.ID == questionID }) {
-			at = lastStep(v).At
+		for _, q := range v.Questions() {
+			if q.ID == questionID {
+				at, question = lastStep(v).At, q
+			}
 		}
 	})
 	if at == "" {
-		return nil, fmt.Errorf("answer %.100q: %w", questionID, tool.ErrNoQuestion)
+		return nil, question, fmt.Errorf("answer %.100q: %w", questionID, tool.ErrNoQuestion)
 	}
 	t.turn = t
-	return t.newStep(at), nil
+	return t.newStep(at), question, nil
 }
 
 // resume goes on with the postponed calls of a step, and returns the results of all its calls.
-func (s *step) resume(questionID string, answer tool.Answer) (session.Message, []tool.Result, error) {
+func (s *step) resume(question session.Question, answer tool.Answer) (session.Message, []tool.Result, error) {
 	resumption := tool.Resumption{
-		Answers: map[string]tool.Answer{questionID: answer},
-		Take:    func(context.Context, []tool.Result) error { return s.take() },
+		Answers: map[string]tool.Answer{question.ID: answer},
+		Take:    func(context.Context, []tool.Result) error { return s.takeAnswer(question, answer) },
 	}
 	var message session.Message
 	s.log.View(func(v *session.View) {
@@ -80,6 +82,26 @@ func (s *step) take() error {
 		return err
 	}
 	return s.log.Sync()
+}
+
+// takeAnswer is take for an answer. It logs a refusal at once: the pipeline reports only answers
+// that it uses, and the model must read the reason even if the call now fails for another cause.
+func (s *step) takeAnswer(question session.Question, answer tool.Answer) error {
+	err := s.take()
+	if err != nil || answer.Allow {
+		return err
+	}
+	_, err = s.log.Append(session.Event{Type: session.Answered, At: question.At, Text: answer.Text})
+	return err
+}
+
+// refusalIsLogged reports whether the log says that a person has refused the call at a place.
+func (s *step) refusalIsLogged(at string) (logged bool) {
+	s.log.View(func(v *session.View) {
+		c := v.Call(at)
+		logged = c != nil && c.Refusal != nil
+	})
+	return logged
 }
 
 // pause leaves the turn open for an answer, unless it is cancelled. It reports whether it did.

@@ -135,7 +135,7 @@ func TestH12RestartAtEveryQuestion(t *testing.T) {
 		late := newLedger(t, messages...)
 		late.config.Limit = rapid.IntRange(0, 2).Draw(t, "limit")
 		late.config.Pipeline.SkipDependents = skip
-		late.config.Pipeline.AskWhen = rapid.SampledFrom([]tool.AskWhen{tool.AskEach, tool.AskInOrder}).Draw(t, "askWhen")
+		late.config.Pipeline.AskWhen = rapid.SampledFrom([]tool.AskWhen{tool.AskEach, tool.AskInOrder, tool.AskFirst}).Draw(t, "askWhen")
 		if rapid.Bool().Draw(t, "keyed") {
 			late.config.Admission = plan.NewKeyed
 		}
@@ -332,4 +332,19 @@ func TestStoredQuestionCanBeAnswered(t *testing.T) {
 	_, err = agent.Answer(t.Context(), l.questions()[0].ID, yes)
 	require.NoError(t, err)
 	assert.Equal(t, map[string][]string{"a": {"1.1", "1.3"}}, l.entries)
+}
+
+func TestLateRefusalReachesTheModelWhateverThePolicySays(t *testing.T) {
+	for _, action := range []tool.Action{tool.Ask, tool.Allow, tool.Deny, tool.Fail} {
+		l := newLedger(t, "refund a")
+		id := l.pause()
+		l.config.Pipeline.Policy = func(context.Context, *tool.Invocation) (tool.Verdict, error) {
+			return tool.Verdict{Action: action}, nil
+		}
+		_, err := l.restart().Answer(t.Context(), id, tool.Answer{Text: "offer a voucher"})
+		require.NoError(t, err)
+		assert.Empty(t, l.entries)
+		assert.Equal(t, 1, strings.Count(textOf(l.log.Messages()), "offer a voucher"), "action %d", action)
+		assert.Len(t, story(t, l.log, session.Answered), 1, "action %d", action)
+	}
 }

@@ -97,10 +97,10 @@ func (s *step) record(e tool.Event) error {
 	case tool.Asked:
 		record.Text = e.Ask.Reason
 	case tool.Answered:
-		record.Allowed, record.Text = e.Answer.Allow, e.Answer.Text
-		if e.Answer.Allow && e.Answer.Session {
-			record.Always, record.Scope = true, e.Ask.Scope
+		if s.refusalIsLogged(at) {
+			return nil
 		}
+		s.describeAnswer(&record, e)
 	case tool.Progressed:
 		record.Text = e.Text
 	case tool.Settled, tool.Committed:
