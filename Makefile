@@ -26,8 +26,6 @@ ci: test vet race exhaustive fuzz peers servers sdks browser postgres
 vet:
 	@test -z "$$(gofmt -l .)" || { echo "not gofmt-ed:"; gofmt -l .; exit 1; }
 	$(call lint,.)
-	GOOS=darwin GOARCH=arm64 $(GO) build ./...
-	GOOS=windows GOARCH=amd64 $(GO) build ./...
 	$(call lint,bench/peers)
 
 # The checks of the module in the folder $(1).

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"runtime"
@@ -33,7 +34,10 @@ func (l Limit) Validate() error {
 	return nil
 }
 
-// Version is a flag that prints the version that the go command has recorded in the program.
+// release is set by the linker for the archives of a release.
+var release string
+
+// Version is a flag that prints the release, or the version that the go command has recorded.
 type Version bool
 
 // BeforeReset is called by package kong, before it misses what is required.
@@ -42,7 +46,7 @@ func (Version) BeforeReset(app *kong.Kong) error {
 	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
 		version = info.Main.Version
 	}
-	fmt.Fprintln(app.Stdout, app.Model.Name, version, runtime.Version())
+	fmt.Fprintln(app.Stdout, app.Model.Name, cmp.Or(release, version), runtime.Version())
 	app.Exit(0)
 	return nil
 }
