@@ -32,6 +32,9 @@ archives:
       - {src: .dist/THIRD_PARTY_LICENSES, strip_parent: true}
       - {src: harness/cmd/keywave/*.md, strip_parent: true}
 
+snapshot:
+  version_template: '{{ .Version }}-snapshot'
+
 checksum:
   name_template: checksums.txt
 

@@ -167,7 +167,7 @@ func TestCase_dir_vs_file_4(t *testing.T) {
 		r := w.run(c, exec.Admit(admission))
 		assert.Equal(t, []string{"a: removed", "a/b: no such file or directory"}, []string{r[0].Text(), r[1].Text()}, name)
 		assert.False(t, r[2].IsError, name)
-		assert.Equal(t, "d/b/c: not a directory", r[3].Text(), name)
+		assert.Equal(t, "d/b/c: "+ostest.NotADirectory, r[3].Text(), name)
 		assert.Empty(t, r[3].Code)
 	}
 }

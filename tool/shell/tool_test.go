@@ -1,12 +1,14 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -32,8 +34,15 @@ func runCommand(t testing.TB, ctx context.Context, root *keys.Root, in arguments
 	set, err := tool.NewSet(shell)
 	require.NoError(t, err)
 	results, _ := tool.Run(ctx, set, []tool.Call{call(t, in)})
+	first := &results[0].Content[0]
+	if warningAboutWine.MatchString(first.Text) {
+		first.Text = cmp.Or(warningAboutWine.ReplaceAllString(first.Text, ""), "[no output]")
+	}
 	return results[0]
 }
+
+// warningAboutWine matches what the runtime of bash prints there before each command.
+var warningAboutWine = regexp.MustCompile(`(?s)^Cygwin WARNING:.*?problems\.html\n+`)
 
 func TestShell(t *testing.T) {
 	ostest.NeedPrograms(t, "cat", "git")
