@@ -19,15 +19,15 @@ import (
 // that only makes calls has none. A call that a body makes has no more than that body.
 //
 // If the body has returned, the error is [ErrLeaseEnded], and if its lease is lost, [ErrLeaseLost].
-// Outside of a body CheckClaims returns nil: in other code of the host, in a look-up, a policy or a
-// review, and after [Detach].
+// Outside of a body CheckClaims returns nil: in other code of the host, in a look-up, a policy, an
+// observer or a review, and after [Detach]. Middleware counts as part of the body.
 func CheckClaims(ctx context.Context, need plan.Call) error {
 	h, _ := ctx.Value(checkedKey{}).(*holder)
 	if h == nil {
 		return nil
 	}
-	if h.returned.Load() {
-		return fmt.Errorf("%w: %s has returned; %s", ErrLeaseEnded, callOf(h.request.Tool), useDetach)
+	if err := h.checkRunning(); err != nil {
+		return err
 	}
 	unclaimed := h.unclaimed(need)
 	if unclaimed == nil {
@@ -60,6 +60,8 @@ func OnUnclaimed(report func(*UnclaimedError)) Option {
 // StrictNesting refuses an exclusive call, such as one of an undeclared tool, with [ErrUncovered]
 // if it is made in the body of a call that has only some claims. Without it, that call runs alone
 // among the calls of this body only, and can lose the update of a call in another body.
+//
+// It also refuses claims that the outer call lacks, which otherwise only a domain does.
 //
 // Use it if tools run sub-agents. Calls that a body makes inherit it.
 func StrictNesting() Option {
@@ -103,6 +105,13 @@ func callOf(tool string) string {
 	return "the call of " + shorten(tool)
 }
 
+func (h *holder) checkRunning() error {
+	if h.returned.Load() {
+		return fmt.Errorf("%w: %s has returned; %s", ErrLeaseEnded, callOf(h.request.Tool), useDetach)
+	}
+	return nil
+}
+
 // unclaimed returns what this call, or one whose claims it uses, lacks of need. h can be nil.
 func (h *holder) unclaimed(need plan.Call) *UnclaimedError {
 	for ; h != nil; h = h.scope.owner {
@@ -135,12 +144,19 @@ func missingClaim(held, need plan.Call) (_ plan.Claim, lacks bool) {
 // checkNesting returns an error if [StrictNesting] refuses the call.
 func (h *holder) checkNesting() error {
 	class := h.request.Call
-	if !h.scope.strict || !class.Exclusive() || class.MakesCalls {
+	if !h.scope.strict || class.MakesCalls {
 		return nil
 	}
 	parent := h.scope.owner.unclaimed(class)
 	if parent == nil {
 		return nil
+	}
+	if err := h.scope.owner.checkRunning(); err != nil {
+		return err
+	}
+	if !class.Exclusive() {
+		return fmt.Errorf("%w: %s needs to %v, but its parent, %s, has no such claim: add it, or "+
+			"declare the parent with MakesCalls", ErrUncovered, callOf(h.request.Tool), parent.Claim, callOf(parent.Tool))
 	}
 	return fmt.Errorf("%w: %s must run alone, but its parent, %s, does not: declare what it uses, "+
 		"or declare the parent with MakesCalls", ErrUncovered, callOf(h.request.Tool), callOf(parent.Tool))
@@ -151,8 +167,8 @@ type checkedKey struct{}
 
 func (checkedKey) CallScoped() {}
 
-// withoutChecks returns the context for the host's hooks. Those of nested calls run within a body,
-// but must work as they do for other calls.
-func withoutChecks(ctx context.Context) context.Context {
+// WithoutChecks returns a context in which [CheckClaims] accepts everything. It is for what a body
+// or its middleware may use without a claim, such as an audit log.
+func WithoutChecks(ctx context.Context) context.Context {
 	return context.WithValue(ctx, checkedKey{}, nil)
 }

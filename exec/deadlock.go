@@ -26,11 +26,17 @@ var waitGraph = graph{edges: map[resource]map[resource]edgeSet{}}
 // maxRequeues bounds how often a call gives up its lease, so that it cannot starve.
 const maxRequeues = 3
 
-// A resource is what calls hold and wait for: the permits of a semaphore, or else the claims in a
-// queue.
+// A resource is what calls hold and wait for: the permits of a semaphore, the first place in a
+// line for permits, or else the claims in a queue.
 type resource struct {
 	permits *semaphore.Weighted
+	line    lineID
 	owner   *holder // whose calls are in the queue; nil: the outermost queue of any domain
+}
+
+type lineID struct {
+	limiter *limiter
+	group   groupSource
 }
 
 // An edge says that something is held until a call gets what it waits for.
@@ -52,30 +58,31 @@ const (
 	requeue
 )
 
-// waitsForClaims returns the edges of a call that waits for its lease.
-func (h *holder) waitsForClaims() []*edge {
-	return h.edgesFromAbove(resource{owner: h.scope.owner})
-}
+// An announcer adds a wait for permits to the graph, until done is called. Besides its claims, the
+// call holds up the resources in held.
+type announcer func(wanted resource, held ...resource) (done func())
 
-// waitsForPermits returns the edges of a call that waits for its permits. A shared permit is in no
-// cycle, because no body that makes calls has one.
-func (h *holder) waitsForPermits() (edges []*edge) {
-	for _, permits := range []*semaphore.Weighted{h.permits.limiter.places, h.permits.group.semaphore} {
-		if permits == nil {
-			continue
-		}
-		wanted := resource{permits: permits}
-		edges = append(edges, h.edgesFromAbove(wanted)...)
-		if !h.holdsClaims() {
-			continue
-		}
+// announceWait is the announcer of a call.
+func (h *holder) announceWait(wanted resource, held ...resource) (done func()) {
+	edges := h.edgesFromAbove(wanted)
+	if h.holdsClaims() {
 		own := &edge{held: resource{owner: h.scope.owner}, wanted: wanted}
 		if h.requeued < maxRequeues {
 			own.remedy, own.giveWay = requeue, h.lease.Release
 		}
 		edges = append(edges, own)
 	}
-	return edges
+	for _, r := range held {
+		edges = append(edges, &edge{held: r, wanted: wanted})
+	}
+	waitGraph.add(edges)
+	return func() {
+		leaseGivenUp := waitGraph.remove(edges)
+		if leaseGivenUp {
+			h.lease = nil
+			h.requeued++
+		}
+	}
 }
 
 // edgesFromAbove returns an edge for all that is held by the bodies that wait for this call.
@@ -93,7 +100,8 @@ func (h *holder) edgesFromAbove(wanted resource) (edges []*edge) {
 			add(resource{permits: p.limiter.places}, returnPermit, p.giveBackPlace)
 		}
 		group := resource{permits: p.group.semaphore}
-		canBorrow := group == wanted
+		sameGroup := p.group.semaphore == h.permits.group.semaphore
+		canBorrow := sameGroup && (wanted == group || wanted == h.permits.line())
 		if p.loan != nil && !p.loan.hasEnded() && !canBorrow {
 			add(group, returnPermit, p.loan.endAll)
 		}

@@ -30,7 +30,7 @@ var (
 	ErrBusy = errors.New("other calls are in the way")
 	// ErrAbsent: an earlier call that this one conflicts with has not come. See [Patience].
 	ErrAbsent = errors.New("an earlier call has not started")
-	// ErrOvertaken: the call has come after the gate gave up its place. See [Patience].
+	// ErrOvertaken: a later call that conflicts with this one has passed it. See [Patience].
 	ErrOvertaken = errors.New("later calls have passed this one")
 )
 

@@ -44,6 +44,7 @@ type Gate struct {
 	busy     int       // how many calls have their turn
 	idle     time.Time // when the last of them has left
 	overdue  []*Place  // calls that others have waited for in vain
+	givenUp  []*Place  // those of them that have lost their place, until a conflicting call passes them
 }
 
 // NewGate returns a Gate. Unless [Limit] is among the options, it has no limit of its own. [Admit],
@@ -81,7 +82,11 @@ func (g *Gate) Reserve(tool string, classify func() plan.Call) *Place {
 //
 // classify is called again if a call of the gate has since written what this one claims, and in a
 // domain once more when the call holds its claims. If it fails or panics, the call waits for all
-// earlier ones. Unless that helps, Enter returns the error, and the call has delayed no other gate.
+// earlier ones, and is classified again if one of them has written something. After a last error,
+// Enter returns it, and the call has delayed no other gate.
+//
+// [Limit] does not bound these look-ups. Each answer plans all calls at the gate again, which takes
+// noticeable time if there are thousands at once.
 func (g *Gate) ReserveContext(tool string, classify func(context.Context) (plan.Call, error)) *Place {
 	if classify == nil {
 		return g.Reserve(tool, nil)
@@ -96,7 +101,7 @@ func (g *Gate) reserve(p *Place) *Place {
 	defer g.unlock()
 	for _, lost := range g.overdue { // or a lost call would make a connection useless for good
 		if lost.state == overdue {
-			lost.overtaken = true
+			g.givenUp = append(g.givenUp, lost)
 			g.remove(lost)
 		}
 	}
@@ -126,10 +131,19 @@ func (g *Gate) Resume() {
 // rejoin gives p its place back. In the last place, it would wait for calls that a serial framework
 // starts only after it.
 func (g *Gate) rejoin(p *Place) {
+	g.givenUp = slices.DeleteFunc(g.givenUp, func(lost *Place) bool { return lost == p })
 	p.order.outdated = true
 	g.tracker.insert(p.order, p.classify())
 	g.places[p.index] = p
 	g.requeue()
+}
+
+// overtake notes that p has got its turn before the calls that have lost their place.
+func (g *Gate) overtake(p *Place) {
+	for _, lost := range g.givenUp {
+		lost.overtaken = lost.index < p.index && plan.Conflict(lost.order.class, p.order.class)
+	}
+	g.givenUp = slices.DeleteFunc(g.givenUp, func(lost *Place) bool { return lost.overtaken })
 }
 
 func (g *Gate) enqueue(p *Place) {
@@ -142,7 +156,11 @@ func (g *Gate) enqueue(p *Place) {
 
 func (g *Gate) remove(p *Place) {
 	g.tracker.settle(p.order)
-	g.queue.Remove(p.entry)
+	for _, e := range g.queue.Remove(p.entry) {
+		if ready := e.Value; ready.lookup != nil && ready.order.outdated {
+			ready.lookup.due = true // at once, so that these look-ups overlap
+		}
+	}
 	delete(g.places, p.index)
 	p.set(gone)
 }

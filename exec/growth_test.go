@@ -3,12 +3,15 @@ package exec_test
 import (
 	"fmt"
 	"runtime"
+	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
@@ -70,5 +73,31 @@ func TestE18IdleTenantsCostNoMemory(t *testing.T) {
 			require.NoError(t, err)
 			defer p.Leave() // all of them are busy at once
 		}
+	})
+}
+
+func bytesAllocatedBy(f func()) float64 {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	f()
+	runtime.ReadMemStats(&after)
+	return float64(after.TotalAlloc - before.TotalAlloc)
+}
+
+func TestAWaitCostsTheSameBesideManySessions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := way(atGate)
+		cost := func(waiting int) float64 {
+			var sessions sync.WaitGroup
+			defer sessions.Wait()
+			elsewhere, shared := exec.In(exec.NewDomain()), exec.Shared(semaphore.NewWeighted(1))
+			for range waiting {
+				sessions.Go(func() { w.one(t.Context(), work{class: plan.Free(), body: takes(time.Hour)}, elsewhere, shared) })
+			}
+			synctest.Wait()
+			agent := work{class: subAgent, body: calling(w, work{class: plan.Writes("k"), body: takes(time.Second)})}
+			return bytesAllocatedBy(func() { w(t.Context(), slices.Repeat([]work{agent}, 20), exec.In(exec.NewDomain())) })
+		}
+		assert.Less(t, cost(500)/cost(1), 2.0)
 	})
 }

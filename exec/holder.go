@@ -77,7 +77,7 @@ func (h *holder) blocked() (Block, bool) {
 // awaitLease waits until the lease is granted. report can be nil.
 func (h *holder) awaitLease(ctx context.Context, report func(Wait)) error {
 	h.permits.giveBack() // a call that queues again can have them, and the holder may need them
-	waits := h.waitsForClaims()
+	waits := h.edgesFromAbove(resource{owner: h.scope.owner})
 	waitGraph.add(waits)
 	defer waitGraph.remove(waits)
 	if report != nil {
@@ -85,6 +85,20 @@ func (h *holder) awaitLease(ctx context.Context, report func(Wait)) error {
 		defer stop()
 	}
 	return h.lease.Wait(ctx)
+}
+
+// tryLease waits for the lease only until the domain names a call that is in the way. A domain on a
+// server needs a moment for that.
+func (h *holder) tryLease(ctx context.Context, by Block) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	giveUpIfBlocked := func(w Wait) {
+		if w.Block != (Block{}) {
+			cancel(ErrBusy)
+		}
+	}
+	giveUpIfBlocked(Wait{Block: by})
+	return h.awaitLease(ctx, giveUpIfBlocked)
 }
 
 // reportBlocks reports what the lease waits for. A domain on a server learns that only after a
@@ -113,15 +127,7 @@ func (h *holder) reportBlocks(done <-chan struct{}, report func(Wait)) {
 // awaitPermits waits for the permits, after [permits.take] has failed. The call may have to give up
 // its lease meanwhile, and then needs a new one.
 func (h *holder) awaitPermits(ctx context.Context) error {
-	waits := h.waitsForPermits()
-	waitGraph.add(waits)
-	err := h.permits.wait(ctx)
-	leaseGivenUp := waitGraph.remove(waits)
-	if leaseGivenUp {
-		h.lease = nil
-		h.requeued++
-	}
-	return err
+	return h.permits.wait(ctx, h.announceWait)
 }
 
 // begin returns the context for the body, unless the body must not start. Until end is called, the

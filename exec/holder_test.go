@@ -2,6 +2,7 @@ package exec_test
 
 import (
 	"context"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -104,4 +105,24 @@ func TestE19ABusyLaneHoldsNothing(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestASlowObserverStarvesNoCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		w, domain := way(inLane), exec.In(exec.NewDomain())
+		write := work{class: plan.Writes("k"), body: takes(time.Second)}
+		var others sync.WaitGroup
+		others.Go(func() {
+			for ctx.Err() == nil {
+				_ = w.one(ctx, write, domain)
+			}
+		})
+		synctest.Wait()
+		slowLog := exec.Observe(func(exec.Event) { time.Sleep(110 * time.Millisecond) })
+		assert.NoError(t, w.one(ctx, write, domain, slowLog))
+		cancel()
+		others.Wait()
+	})
 }

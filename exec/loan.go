@@ -33,9 +33,6 @@ func (g *groupPermit) tryAcquire() bool {
 
 // acquire waits for the semaphore or the lender, whichever has a permit first.
 func (g *groupPermit) acquire(ctx context.Context) error {
-	if g.semaphore == nil {
-		return nil
-	}
 	if g.lender == nil {
 		return g.semaphore.Acquire(ctx, 1)
 	}

@@ -47,6 +47,35 @@ func (l *Lane) lookUp(calls ...*call) {
 	}
 }
 
+// lookUpAgain repeats the look-up of c if it is outdated. Those of other calls that may start now run
+// at the same time, because the lane waits for them.
+func (l *Lane) lookUpAgain(c *call) {
+	var others []*call
+	if c.outdated {
+		others = slices.DeleteFunc(l.outdatedAndAdmitted(), func(other *call) bool { return other == c })
+	}
+	l.lookUp(append(others, c)...)
+	for _, other := range others {
+		// Until the call is planned with new claims, nobody notes the writes to them.
+		l.calling(other.index, "Classify")
+		other.outdated = !sameClass(other.class, other.job.Classify())
+		other.lookedUpEarly = true
+	}
+}
+
+func (l *Lane) outdatedAndAdmitted() (calls []*call) {
+	l.calling(-1, "Admission")
+	for _, c := range l.calls {
+		if !c.outdated || c.lookedUpEarly || c.state != waiting || len(calls) == l.limit {
+			continue
+		}
+		if _, blocked := l.admission.Blocked(c.index); !blocked {
+			calls = append(calls, c)
+		}
+	}
+	return calls
+}
+
 // A placeLookup is the classifier of [Gate.ReserveContext] with its last answer.
 type placeLookup struct {
 	classify func(context.Context) (plan.Call, error)
@@ -77,7 +106,7 @@ func (p *Place) lookUp(ctx context.Context) (class plan.Call, err error) {
 			class = plan.Call{}
 		}
 	}()
-	p.unlocked(func() { class, err = p.lookup.classify(withoutChecks(ctx)) })
+	p.unlocked(func() { class, err = p.lookup.classify(WithoutChecks(ctx)) })
 	return class, err
 }
 

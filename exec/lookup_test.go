@@ -139,3 +139,34 @@ func TestE20ALookupDelaysNoOtherSession(t *testing.T) {
 		sessions.Wait()
 	})
 }
+
+func TestARepeatedLookupHoldsNoPermit(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		start, shared := time.Now(), semaphore.NewWeighted(3)
+		call := work{tool: "cancel", body: takes(0), lookup: func(context.Context) (plan.Call, error) {
+			time.Sleep(time.Second)
+			oneBodyRuns := time.Since(start) > time.Minute
+			if oneBodyRuns && assert.True(t, shared.TryAcquire(2)) {
+				shared.Release(2)
+			}
+			return plan.Writes("k"), nil
+		}}
+		wait := besideAWaitingSubAgent(t, w, call, exec.In(exec.NewDomain()), exec.Shared(shared))
+		wait()
+	})
+}
+
+func TestOutdatedLookupsAreRepeatedTogether(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		var s shop
+		message := []work{{body: takes(2 * time.Second)}}
+		for i := range 8 {
+			s.owners.Store(fmt.Sprint(i), fmt.Sprint("customer", i))
+			message = append(message, s.cancel(fmt.Sprint(i), takes(0)))
+		}
+		start := time.Now()
+		require.NoError(t, errors.Join(w(t.Context(), message, exec.In(exec.NewDomain()))...))
+		assert.LessOrEqual(t, int(s.queries.Load()), 24)
+		assert.LessOrEqual(t, time.Since(start), 5*time.Second)
+	})
+}

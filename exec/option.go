@@ -31,7 +31,8 @@ type options struct {
 // Limit sets how many bodies may run at the same time. Calls that wait for an approval or for claims do not count. With 1,
 // calls run one after another in their order, whatever [Admit] says.
 //
-// A body that makes calls counts as one. Its calls have the limit of their own lane.
+// A body that makes calls counts as one. Its calls have the limit of their own lane. If the place
+// that it keeps could cause a deadlock, it gives it up: see [Group].
 func Limit(n int) Option {
 	return func(o *options) error {
 		if n < 1 {
@@ -109,6 +110,7 @@ func Shared(permits *semaphore.Weighted) Option {
 // A body that makes calls keeps its permit, so a group bounds sub-agents. Its calls in the same
 // group can borrow that permit, one at a time. Give sub-agents one group without other tools: if
 // groups wait for each other in a cycle, a sub-agent gives its permit back and stops counting.
+// A sub-agent also keeps its permit while one of its calls waits for an approval.
 //
 // A tool can be in one group. A [Job] names its tool with a method Tool() string, as the calls of
 // package tool do.
@@ -133,7 +135,8 @@ func Group(permits *semaphore.Weighted, tools ...string) Option {
 // Patience sets how long a call at a [Gate] waits for an earlier one that has neither entered nor
 // been skipped, while no other call runs. The default is 10 seconds. After that, the calls that
 // conflict with the absent one get [ErrAbsent], until the next [Gate.Reserve] gives up its place.
-// If it comes even later, it gets [ErrOvertaken]. A lane has no absent calls.
+// If it comes after a conflicting call has passed it, it gets [ErrOvertaken].
+// A lane has no absent calls.
 func Patience(d time.Duration) Option {
 	return func(o *options) error {
 		if d <= 0 {

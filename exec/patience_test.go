@@ -59,3 +59,17 @@ func TestE17PatienceBeginsWhenTheLastCallHasLeft(t *testing.T) {
 		assert.Equal(t, 29*time.Second, time.Since(start))
 	})
 }
+
+func TestALateCallThatNobodyHasPassedRuns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, err := exec.NewGate()
+		require.NoError(t, err)
+		write := func() plan.Call { return plan.Writes("k") }
+		late := g.Reserve("late", write)
+		_, err = g.Reserve("next", write).Enter(t.Context())
+		require.ErrorIs(t, err, exec.ErrAbsent)
+		g.Reserve("unrelated", plan.Free)
+		_, err = late.Enter(t.Context())
+		assert.NoError(t, err)
+	})
+}

@@ -83,12 +83,14 @@ func (p *permits) tryAcquire() bool {
 }
 
 // wait takes all permits after take has failed. It fails only if ctx is done.
-func (p *permits) wait(ctx context.Context) error {
+func (p *permits) wait(ctx context.Context, announce announcer) error {
+	done := announce(p.line())
 	select {
 	case <-p.first:
 	case <-ctx.Done():
 	}
-	err := p.acquire(ctx)
+	done()
+	err := p.acquire(ctx, announce)
 	p.limiter.mu.Lock()
 	defer p.limiter.mu.Unlock()
 	p.leaveLine()
@@ -99,13 +101,20 @@ func (p *permits) wait(ctx context.Context) error {
 	return nil
 }
 
-func (p *permits) acquire(ctx context.Context) error {
-	err := p.acquireGroupAndPlace(ctx)
+func (p *permits) line() resource { return resource{line: lineID{p.limiter, p.group.groupSource}} }
+
+func (p *permits) acquire(ctx context.Context, announce announcer) error {
+	err := p.acquireGroupAndPlace(ctx, announce)
 	if err != nil || p.shared == nil {
 		return err
 	}
-	// Every call needs a shared permit, so none could use the other two sooner. Only calls that can
-	// run have shared permits, so this wait ends.
+	// Every call needs a shared permit, so none could use the other two sooner.
+	held := []resource{p.line(), {permits: p.limiter.places}}
+	if p.group.semaphore != nil {
+		held = append(held, resource{permits: p.group.semaphore})
+	}
+	done := announce(resource{permits: p.shared}, held...)
+	defer done()
 	err = p.shared.Acquire(ctx, 1)
 	if err != nil {
 		p.limiter.places.Release(1)
@@ -116,10 +125,10 @@ func (p *permits) acquire(ctx context.Context) error {
 
 // acquireGroupAndPlace holds neither of the two while it waits for the other: a place is of use to
 // other tools, and the permit of a group to other lanes.
-func (p *permits) acquireGroupAndPlace(ctx context.Context) error {
+func (p *permits) acquireGroupAndPlace(ctx context.Context, announce announcer) error {
 	places := p.limiter.places
 	for ctx.Err() == nil {
-		if err := p.group.acquire(ctx); err != nil {
+		if err := p.acquireGroup(ctx, announce); err != nil {
 			return err
 		}
 		if places.TryAcquire(1) {
@@ -127,7 +136,10 @@ func (p *permits) acquireGroupAndPlace(ctx context.Context) error {
 		}
 		p.group.release()
 
-		if err := places.Acquire(ctx, 1); err != nil {
+		done := announce(resource{permits: places}, p.line())
+		err := places.Acquire(ctx, 1)
+		done()
+		if err != nil {
 			return err
 		}
 		if p.group.tryAcquire() {
@@ -136,6 +148,15 @@ func (p *permits) acquireGroupAndPlace(ctx context.Context) error {
 		places.Release(1)
 	}
 	return ctx.Err()
+}
+
+func (p *permits) acquireGroup(ctx context.Context, announce announcer) error {
+	if p.group.tryAcquire() {
+		return nil
+	}
+	done := announce(resource{permits: p.group.semaphore}, p.line())
+	defer done()
+	return p.group.acquire(ctx)
 }
 
 // lend is called when the body makes calls. It does not get the shared permit again, because its

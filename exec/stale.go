@@ -53,7 +53,7 @@ func (t *tracker) insert(c *classification, class plan.Call) {
 
 // update notes a later classification, and reports whether it differs.
 func (t *tracker) update(c *classification, class plan.Call) (changed bool) {
-	changed = c.class.ConcurrencySafe != class.ConcurrencySafe || !sameClaims(c.class.Claims, class.Claims)
+	changed = !sameClass(c.class, class)
 	if changed {
 		t.queue = nil
 	} else {
@@ -61,6 +61,10 @@ func (t *tracker) update(c *classification, class plan.Call) (changed bool) {
 	}
 	c.class, c.asOf = class, t.settled
 	return changed
+}
+
+func sameClass(a, b plan.Call) bool {
+	return a.ConcurrencySafe == b.ConcurrencySafe && sameClaims(a.Claims, b.Claims)
 }
 
 // sameClaims ignores the order, which differs each time if the claims come from a map. A change is

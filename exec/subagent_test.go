@@ -138,7 +138,7 @@ func (m *mix) message(t *testing.T, ctx context.Context, s *scope, seed uint64, 
 func TestE13KeptPermitsDoNotDeadlock(t *testing.T) {
 	seeds := uint64(30)
 	if os.Getenv("KEYWAVE_EXHAUSTIVE") != "" {
-		seeds = 500
+		seeds = 2000
 	}
 	for seed := range seeds {
 		synctest.Test(t, func(t *testing.T) {
@@ -221,5 +221,121 @@ func TestASubAgentCanHaveADomainOfItsOwn(t *testing.T) {
 			}}, outer))
 		}
 		assert.Equal(t, 1, g.peak)
+	})
+}
+
+func TestAnInnerCallAtItsParentsGateDoesNotDeadlock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		g, err := exec.NewGate(exec.Limit(2), exec.In(exec.NewDomain()))
+		require.NoError(t, err)
+		edit := func(ctx context.Context) {
+			p := g.Reserve("edit", func() plan.Call { return plan.Writes("k") })
+			_, err := p.Enter(ctx)
+			assert.NoError(t, err)
+			p.Leave()
+		}
+		var framework sync.WaitGroup
+		for range 2 {
+			agent := g.Reserve("agent", func() plan.Call { return subAgent })
+			body, err := agent.Enter(ctx)
+			require.NoError(t, err)
+			framework.Go(func() {
+				defer agent.Leave()
+				time.Sleep(time.Second)
+				edit(body)
+			})
+		}
+		edit(ctx)
+		framework.Wait()
+	})
+}
+
+func TestAParentsGroupCanBeSharedByItsCalls(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		api := semaphore.NewWeighted(1)
+		batch := work{tool: "batch", class: plan.Free(), body: func(ctx context.Context) error {
+			return w.one(ctx, work{class: plan.Free(), body: takes(0)}, exec.Shared(api))
+		}}
+		assert.NoError(t, w.one(ctx, batch, exec.Group(api, "batch")))
+	})
+}
+
+func TestOneGroupBoundsSubAgentsOfAnyDepth(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		agent := func(inner ...work) work {
+			return work{tool: "agent", class: subAgent, body: calling(w, inner...)}
+		}
+		leaf := work{tool: "agent", class: subAgent, body: takes(time.Minute)}
+		late := work{class: subAgent, body: func(ctx context.Context) error {
+			time.Sleep(time.Second)
+			return w.one(ctx, leaf)
+		}}
+		// The write makes the last sub-agent begin its wait after the deeper ones.
+		write := work{class: plan.Writes("k"), body: takes(2 * time.Second)}
+		last := leaf
+		last.class.Claims = write.class.Claims
+		var g gauge
+		top := agent(agent(leaf, late), write, last)
+		top.body = g.count(top.body)
+		errs := w(t.Context(), slices.Repeat([]work{top}, 20), exec.Group(semaphore.NewWeighted(2), "agent"))
+		require.NoError(t, errors.Join(errs...))
+		assert.Equal(t, 2, g.peak)
+	})
+}
+
+func TestALimitBoundsSubAgentsBesideABusyKey(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		var g gauge
+		domain := exec.In(exec.NewDomain())
+		edit := work{tool: "edit", class: plan.Writes("k"), body: takes(time.Second)}
+		agent := work{class: subAgent, body: g.count(calling(w, edit, edit, edit))}
+		message := append([]work{edit}, slices.Repeat([]work{agent}, 30)...)
+		go w.one(t.Context(), edit, domain)
+		synctest.Wait()
+		require.NoError(t, errors.Join(w(t.Context(), message, domain, exec.Limit(3))...))
+		assert.Equal(t, 3, g.peak)
+	})
+}
+
+// besideAWaitingSubAgent starts a call that waits a minute for its group. The other call of its
+// message is a sub-agent that waits for an unrelated key, so there is no cycle.
+func besideAWaitingSubAgent(t *testing.T, w way, call work, opts ...exec.Option) (wait func()) {
+	var sessions sync.WaitGroup
+	opts = append(opts, exec.Group(semaphore.NewWeighted(1), call.tool))
+	unrelated := work{class: plan.Writes("unrelated"), body: takes(time.Hour)}
+	inGroup := work{tool: call.tool, class: plan.Free(), body: takes(time.Minute)}
+	agent := work{class: subAgent, body: calling(w, unrelated)}
+	for _, message := range [][]work{{unrelated, inGroup}, {agent, call}} {
+		sessions.Go(func() { w(t.Context(), message, opts...) })
+		synctest.Wait()
+	}
+	return sessions.Wait
+}
+
+func TestACallKeepsItsTurnWithoutACycle(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		var order []string
+		write := func(name string) work {
+			return work{tool: name, class: plan.Writes("k"), body: func(context.Context) error {
+				order = append(order, name)
+				return nil
+			}}
+		}
+		domain := exec.In(exec.NewDomain())
+		wait := besideAWaitingSubAgent(t, w, write("first"), domain)
+		assert.NoError(t, w.one(t.Context(), write("second"), domain))
+		wait()
+		assert.Equal(t, []string{"first", "second"}, order)
+	})
+}
+
+func TestStrictNestingRefusesUncoveredClaimsWithoutADomain(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		parent := work{class: plan.Writes("task"), body: calling(w, work{class: plan.Writes("k"), body: takes(0)})}
+		assert.ErrorIs(t, w.one(t.Context(), parent, exec.StrictNesting()), exec.ErrUncovered)
 	})
 }

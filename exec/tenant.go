@@ -20,7 +20,8 @@ import (
 // for each [Place.Enter]. After an error or an empty name, nothing runs.
 //
 // Give the option to all lanes and gates that use the tenants' resources; calls that a body makes
-// inherit it. A call without a tenant is kept apart from theirs only if it is exclusive.
+// inherit it within the domain. A call without a tenant is kept apart from theirs only if it
+// is exclusive.
 func Tenant(name func(context.Context) (string, error)) Option {
 	return func(o *options) error {
 		if name == nil {
@@ -42,7 +43,7 @@ func (s *scope) resolveTenant(ctx context.Context) error {
 	if s.domain == nil {
 		return fmt.Errorf("%w: Tenant needs a domain: add In", ErrOption)
 	}
-	name, err := s.tenantOf(withoutChecks(ctx))
+	name, err := s.tenantOf(WithoutChecks(ctx))
 	if err != nil {
 		return fmt.Errorf("tenant: %w", err)
 	}

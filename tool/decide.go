@@ -82,13 +82,18 @@ func (j *job) decide(ctx context.Context) (ask *Question, refusal *Result) {
 		return nil, nil
 	case j.asked.rejected(): // that counts even if nobody would be asked now
 		return &Question{Call: j.call, Reason: j.asked.Reason, Scope: j.asked.Scope, ID: j.asked.ID}, nil
-	case v.Action == Allow || j.approved == j.call.Tool || j.allowed(v.Scope):
+	case v.Action == Allow || j.isApproved(v.Scope) || j.allowed(v.Scope):
 		return nil, nil
 	}
-	if j.approved != nil { // the approval was for a tool that has been replaced
+	if j.approved != nil { // the approval was for another tool or scope
 		j.asked = askedQuestion{}
 	}
 	return &Question{Call: j.call, Reason: v.Reason, Scope: v.Scope, ID: j.questionID(v.Scope)}, nil
+}
+
+// isApproved reports whether a person has allowed the call. A late answer is bound to its scope.
+func (j *job) isApproved(scope string) bool {
+	return j.approved == j.call.Tool && (!j.resumed || scope == j.asked.Scope)
 }
 
 func (p *Pipeline) verdict(ctx context.Context, c *Invocation) (Verdict, error) {

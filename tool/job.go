@@ -38,6 +38,7 @@ type job struct {
 	asked      askedQuestion // zero: none
 	precedents []precedent   // that the result carries, if the call is pending
 	finished   bool          // before a resumption; the lane has a finishedJob for it
+	resumed    bool          // it was pending before
 
 	cancelled context.Context // is done after [Lane.Cancel]; see askFirst
 	cancel    context.CancelCauseFunc
@@ -242,6 +243,8 @@ func (j *job) failure(err error) Result {
 		return ended(ApprovalUnavailable, j.name, panicked)
 	case !errors.As(err, &notRun):
 		return ended(Panicked, j.name, err)
+	case j.survivesCancel():
+		return ended(Pending, j.name, nil)
 	case cannotRun && (errors.Is(notRun, exec.ErrChanged) || errors.Is(notRun, exec.ErrUncovered)):
 		return j.call.refusal(j.lane.tools)
 	case errors.Is(notRun, exec.ErrChanged):
@@ -308,7 +311,8 @@ func (j *job) observe(ctx context.Context, e Event) error {
 		return nil
 	}
 	e.Call, e.Time, e.Message, e.Submitted = j.call, time.Now(), j.lane.number, j.made
-	_, err := safely(func() (struct{}, error) { return struct{}{}, observe(context.WithoutCancel(ctx), e) })
+	ctx = exec.WithoutChecks(context.WithoutCancel(ctx))
+	_, err := safely(func() (struct{}, error) { return struct{}{}, observe(ctx, e) })
 	return err
 }
 

@@ -52,7 +52,7 @@ func (l *Lane) complete(results []Result) error {
 			results[i] = ended(NotRun, j.name, err)
 		}
 	}
-	pending := slices.ContainsFunc(results, func(r Result) bool { return r.Pending != nil })
+	pending := slices.ContainsFunc(results, func(r Result) bool { return r.Code == Pending && r.Pending != nil })
 	switch {
 	case !pending:
 		return err
@@ -118,6 +118,7 @@ var lanes, submissions atomic.Uint64 // the number of the last one
 // its pipeline, without its Budget, and must be covered by its claims. Any other Pipeline runs them as a message of its own, such
 // as that of a sub-agent.
 func (p *Pipeline) Open(ctx context.Context, t Tools, opts ...exec.Option) (*Lane, error) {
+	ctx = exec.WithoutChecks(ctx) // for the hooks
 	l := &Lane{ctx: ctx, number: lanes.Add(1), pipeline: p, tools: t, jobs: map[int]*job{}}
 	if outer := jobOf(ctx); outer != nil && p.empty() {
 		l.parent, l.pipeline = outer, outer.lane.pipeline
@@ -205,6 +206,9 @@ func (l *Lane) Cancel(i int, cause error) {
 }
 
 // Close waits until all calls have ended. After a cancel of the context it returns the cause.
+//
+// It does not return [ErrPending]: look for results with the code [Pending]. Conflicting calls of
+// later messages are pending too, so resume the messages in their order.
 func (l *Lane) Close() error {
 	l.lane.Close()
 	return l.lane.Wait()
@@ -245,6 +249,7 @@ type message struct {
 
 	first      int         // the index of its first call in the lane
 	precedents []precedent // that no pending call has taken over
+	firstOpen  int         // in a resumption: the first call whose question has no answer, or -1
 
 	seen int // how many results of the lane were known when the calls were made
 

@@ -56,3 +56,26 @@ func TestTimeoutEndsALookup(t *testing.T) {
 		assert.Equal(t, []tool.Code{tool.NotRun, ""}, codes(results))
 	})
 }
+
+func TestHooksAreNotCheckedForClaims(t *testing.T) {
+	useStore := func(ctx context.Context, hook string) {
+		assert.NoError(t, exec.CheckClaims(ctx, plan.Writes("audit")), hook)
+	}
+	p := &tool.Pipeline{
+		AskWhen: tool.AskFirst,
+		Policy: func(ctx context.Context, _ *tool.Invocation) (tool.Verdict, error) {
+			useStore(ctx, "policy")
+			return tool.Verdict{Action: tool.Allow}, nil
+		},
+		Observe: func(ctx context.Context, e tool.Event) error {
+			useStore(ctx, string(e.Stage))
+			return nil
+		},
+	}
+	outer := free(t, "outer", func(ctx context.Context) (string, error) {
+		tool.Report(ctx, "begun")
+		_, err := tool.Run(ctx, newSet(t, free(t, "inner", done)), calls("inner", "inner"), exec.Limit(1))
+		return "", err
+	})
+	run(t, p, newSet(t, outer), call("outer", ""))
+}

@@ -15,10 +15,12 @@ import (
 // ErrPending says that an answer comes later, possibly to another process. [Pipeline.Approve]
 // returns it to postpone a question. That call and the later calls that must follow it get the code
 // [Pending], and the others finish. [Pipeline.Run] then returns all results and ErrPending, and
-// holds nothing. Store the calls and the results, and go on with [Pipeline.Resume].
+// holds nothing. Store the calls and the results, only then show the questions, and go on with
+// [Pipeline.Resume]. Unrelated calls pass a pending one under every [AskWhen] and limit.
 //
 // A call that a body makes, such as that of a program, cannot be postponed, because the body cannot
-// be stored. It ends with [ApprovalUnavailable].
+// be stored. It ends with [ApprovalUnavailable]. A body that runs a message with a Pipeline of its
+// own, as a sub-agent does, gets ErrPending like any host; the outer call does not become pending.
 var ErrPending = errors.New("a call waits for an approval")
 
 // A PendingCall describes a call with the code [Pending].
@@ -49,7 +51,8 @@ type askedQuestion struct {
 	Answer *Answer `json:"answer,omitempty"` // nil: it is open
 }
 
-func (q *askedQuestion) rejected() bool { return q.Answer != nil && !q.Answer.Allow }
+func (q askedQuestion) open() bool     { return q.ID != "" && q.Answer == nil }
+func (q askedQuestion) rejected() bool { return q.Answer != nil && !q.Answer.Allow }
 
 // A precedent is what a finished call means for later ones under [Pipeline.SkipDependents].
 type precedent struct {

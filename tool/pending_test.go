@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -233,4 +234,80 @@ func TestAnInnerCallCannotBePostponed(t *testing.T) {
 	})
 	results := run(t, postponing(), newSet(t, outer), call("outer", ""))
 	assert.Contains(t, results[0].Text(), "cannot wait for a later answer")
+}
+
+// allowingFirst runs a message until it is pending, and answers the question about its first call.
+func allowingFirst(t *testing.T, p *tool.Pipeline, tools tool.Tools, all ...act) tool.Resumption {
+	results, err := p.Run(t.Context(), tools, acts(all...))
+	require.ErrorIs(t, err, tool.ErrPending)
+	answers := map[string]tool.Answer{results[0].Pending.Question: {Allow: true}}
+	return tool.Resumption{Calls: acts(all...), Results: stored(t, results), Answers: answers, Take: take}
+}
+
+func TestALateApprovalEndsIfTheScopeChangesDuringAWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var amount atomic.Value
+		amount.Store("10")
+		p, tools, domain := postponing(), newSet(t, actTool(t)), exec.In(exec.NewDomain())
+		p.Policy = func(context.Context, *tool.Invocation) (tool.Verdict, error) {
+			return tool.Verdict{Action: tool.Ask, Scope: amount.Load().(string)}, nil
+		}
+		r := allowingFirst(t, p, tools, act{Writes: "a"})
+		go exec.Run(t.Context(), []plan.Call{plan.Writes("a")}, func(context.Context, int) (none, error) {
+			time.Sleep(time.Second)
+			amount.Store("1000")
+			return none{}, nil
+		}, domain)
+		synctest.Wait()
+		results, _ := p.Resume(t.Context(), tools, r, domain)
+		assert.False(t, results[0].Code.MayHaveRun())
+	})
+}
+
+func TestASecondAnswerDuringAResumptionIsNoDuplicate(t *testing.T) {
+	tools := newSet(t, actTool(t))
+	first := allowingFirst(t, postponing(), tools, act{Writes: "a", Answer: "yes"}, act{Writes: "b", Answer: "yes"})
+	second := first
+	second.Answers = map[string]tool.Answer{first.Results[1].Pending.Question: {Allow: true}}
+	first.Take = func(ctx context.Context, interrupted []tool.Result) error {
+		second.Results = stored(t, interrupted)
+		_, err := postponing().Resume(ctx, tools, second)
+		assert.ErrorIs(t, err, exec.ErrBusy)
+		return nil
+	}
+	results, _ := postponing().Resume(t.Context(), tools, first)
+	assert.Contains(t, second.Answers, results[1].Pending.Question)
+}
+
+func TestARejectedCallIsNeverInterrupted(t *testing.T) {
+	tools := newSet(t, actTool(t))
+	r := paused(t, tools, tool.Answer{})
+	r.Take = func(_ context.Context, interrupted []tool.Result) error {
+		assert.False(t, interrupted[0].Code.MayHaveRun(), interrupted[0].Text())
+		return nil
+	}
+	_, err := postponing().Resume(t.Context(), tools, r)
+	require.NoError(t, err)
+}
+
+func TestAnOpenQuestionSurvivesACancelledResumption(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tools := newSet(t, actTool(t))
+		slow := act{Writes: "a", Answer: "yes", Takes: time.Minute}
+		r := allowingFirst(t, postponing(), tools, slow, act{Writes: "b", Answer: "yes"}, act{Reads: "b"})
+		request, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		results, _ := postponing().Resume(request, tools, r, exec.Limit(1))
+		assert.Equal(t, []tool.Code{tool.Pending, tool.Pending}, codes(results[1:]))
+	})
+}
+
+func TestAClosedLaneTakesNothing(t *testing.T) {
+	tools := newSet(t, actTool(t))
+	r := paused(t, tools, tool.Answer{Allow: true})
+	r.Take = func(context.Context, []tool.Result) error { return errors.New("taken") }
+	l, err := postponing().Open(t.Context(), tools)
+	require.NoError(t, err)
+	require.NoError(t, l.Close())
+	assert.ErrorIs(t, l.Resume(r, nil), exec.ErrClosed)
 }

@@ -19,7 +19,7 @@ type Result struct {
 	// EndsTurn says that the turn of the agent ends with this result.
 	EndsTurn bool `json:"endsTurn,omitempty"`
 
-	// Pending is set with the code [Pending].
+	// Pending is set with the code [Pending], and in some results for [Resumption.Take].
 	Pending *PendingCall `json:"pending,omitempty"`
 
 	// FencingToken is that of the call, see [exec.FencingToken]. It is 0 if no domain was used, or if the body has not run.

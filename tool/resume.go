@@ -26,14 +26,17 @@ type Resumption struct {
 	//
 	//	UPDATE messages SET results = $new WHERE id = $id AND results = $old
 	//
-	// In the given results, each pending call is [Interrupted]. If the process dies before it has
-	// stored what Resume returns, they are what the model should get, and no call runs twice.
+	// In the given results, each pending call is [Interrupted], unless it was rejected. If the process
+	// dies before it has stored what Resume returns, they are what the model should get, and no call
+	// runs twice.
 	Take func(ctx context.Context, interrupted []Result) error
 }
 
 // Resume runs the pending calls of a message, and returns the results of all its calls as
 // [Pipeline.Run] does. If some are pending again, the error is [ErrPending]. If it returns no
-// results, as with [ErrNoQuestion] or an error of Take, nothing has run.
+// results, as with [ErrNoQuestion] or an error of Take, nothing has run. An answer that comes while
+// the message is taken for another question gets [exec.ErrBusy]: read the results again later.
+// Store any results that Resume returns, also with an error. A cancel leaves open questions open.
 //
 // The calls are classified again, and the policy decides again first: it can still deny a call that
 // a person has allowed. An approval counts only for the tool, the arguments and the scope of its
@@ -68,17 +71,20 @@ func (l *Lane) Resume(r Resumption, done func(i int, r Result)) error {
 	if err != nil {
 		return fmt.Errorf("resume: %w", err)
 	}
+	if _, err := l.lane.Submit(); err != nil { // a closed lane must not take the message
+		return fmt.Errorf("resume: %w", err)
+	}
 	if err := context.Cause(l.ctx); err != nil { // the calls would end as not run, for good
 		return fmt.Errorf("resume: %w", err)
 	}
-	if err := r.Take(l.ctx, r.interrupted()); err != nil {
+	if err := r.Take(l.ctx, r.interrupted(asked)); err != nil {
 		return fmt.Errorf("resume: %w", err)
 	}
 
 	m, jobs := l.addMessage(0, r.Calls, done)
 	for i, j := range m.jobs {
 		if r.Results[i].Code == Pending {
-			j.asked = asked[i]
+			j.asked, j.resumed = asked[i], true
 			continue
 		}
 		j.finished, j.result = true, r.Results[i]
@@ -86,6 +92,7 @@ func (l *Lane) Resume(r Resumption, done func(i int, r Result)) error {
 		m.spend(&l.pipeline.Budget, j.result)
 		jobs[i] = finishedJob{j}
 	}
+	m.firstOpen = slices.IndexFunc(asked, askedQuestion.open)
 	m.precedents = precedents
 	for _, p := range precedents {
 		m.jobs[p.Call].restore(p)
@@ -105,6 +112,11 @@ func (r *Resumption) read() (asked []askedQuestion, precedents []precedent, err 
 	asked = make([]askedQuestion, len(r.Calls))
 	open := map[string]*askedQuestion{}
 	for i, result := range r.Results {
+		if result.Code == Interrupted && result.Pending != nil {
+			if _, answered := r.Answers[result.Pending.Question]; answered {
+				return nil, nil, fmt.Errorf("%w: another resumption has taken the message", exec.ErrBusy)
+			}
+		}
 		if result.Code != Pending {
 			continue
 		}
@@ -151,14 +163,34 @@ func (p *PendingCall) readState(calls int) (state pendingState, err error) {
 }
 
 // interrupted returns the results that hold if the process ends during the resumption.
-func (r *Resumption) interrupted() []Result {
+func (r *Resumption) interrupted(asked []askedQuestion) []Result {
 	results := slices.Clone(r.Results)
 	for i, result := range results {
-		if result.Code == Pending {
-			results[i] = ended(Interrupted, r.Calls[i].Name, nil)
+		q, name := asked[i], r.Calls[i].Name
+		switch {
+		case q.rejected():
+			results[i] = ended(ApprovalRejected, name, q.Answer.Text)
+		case result.Code == Pending:
+			results[i] = ended(Interrupted, name, nil)
+		}
+		if q.open() { // so that its answer is not taken for a duplicate
+			results[i].Pending = &PendingCall{Question: q.ID}
 		}
 	}
 	return results
+}
+
+// survivesCancel reports whether a call that has not run stays pending, although its resumption was
+// cancelled. A request that answers one question must not close the others.
+func (j *job) survivesCancel() bool {
+	if !j.resumed || j.lane.ctx.Err() == nil {
+		return false
+	}
+	firstOpen := j.message.firstOpen
+	if firstOpen < 0 || firstOpen > j.index {
+		return false
+	}
+	return !j.message.jobs[firstOpen].ran.Load() // the policy can have allowed it meanwhile
 }
 
 // restore tells the lane what a finished call means for later ones.

@@ -63,8 +63,8 @@ type Spec[In, Out any] struct {
 	//     changed the answer. If it then needs other claims, the call is [Denied] and can be made again.
 	//
 	// Only that last look-up can delay other sessions, and only their conflicting calls. After an
-	// error, the call waits for all earlier calls, which may create what it looks for. If the error
-	// remains, the call is [NotRun], and the model reads the error.
+	// error, the call waits for all earlier calls, which may create what it looks for. If none of
+	// them writes, or if the next look-up fails too, the call is [NotRun] and the model reads the error.
 	ClassifyContext func(ctx context.Context, in In) (plan.Call, error)
 
 	// ReadOnly says that no call changes anything. It matters only to [Pipeline.SkipDependents],
