@@ -14,6 +14,9 @@
 // A call returns the value of its result, or its text if it has no value. If the result is an error, the call throws an error with
 // the text that a model would get.
 //
+// A program gets the results in the order of its calls. When it ends, the calls that still run are
+// cancelled, and no other call starts.
+//
 // With [tool.Pipeline.SkipDependents], Promise.all([move, remove]) does not remove what it has
 // failed to move. Calls that a program makes after it has got the error run as usual. The pipeline
 // knows nothing of a call whose arguments are no JSON or too large, so that one stops no other.
@@ -24,19 +27,4 @@
 // how many of the calls have run. The files and notes of the calls, such as images, become part of the result.
 // If the program also logs or returns such a file in base64, a short note stands in its place. If
 // the files make the returned value too long, a note replaces the whole value.
-//
-// # Contracts
-//
-// Each contract has a number, and the tests that check it have the number in their names. Those of C6 and C7 are in package
-// codemode/js.
-//
-//	C1  a call of a program gets what a call of the model gets: classification, policy, approval, middleware, review, observer
-//	C2  calls of a program start as the default admission allows, like those of a message
-//	C3  a program gets the results of its calls in the order of the calls, each when it is committed
-//	C4  every call has one result, and all of them come before that of run_code; at the end of the program, running calls are
-//	    cancelled, and no other call starts
-//	C5  no program gets past a limit; a call too many, or with too large a result, fails alone
-//	C6  arguments arrive as lossless JSON, or that one call fails; a returned value never fails because of its type
-//	C7  a program reaches the language and its tools, and nothing else
-//	C8  notes and files of the calls are part of the result in the order of the calls, also if the program fails later
 package codemode

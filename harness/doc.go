@@ -45,12 +45,13 @@
 //
 // Not every server says why it refuses. So the agent also tries shorter requests after an answer
 // that was cut off before it began, and after a refusal that package openai cannot explain. It
-// keeps a cut only if the server then answers.
+// first repeats the whole request once, and keeps a cut only if the server then answers.
 //
 // If a new message of the user does not fit even then, [Agent.Ask] returns ErrTooLong, and the
 // session can go on. A later turn tries the whole message again, in case the model has changed,
 // and then keeps only its first and last 1,000 bytes. Long messages that the model has answered
-// are shortened like that only if they leave no room even for a short one.
+// are shortened like that only if ErrTooLong or the Window shows that they leave no room even for a
+// short one. The reason of a refusal counts as a message here.
 //
 // Each cut takes about half, and between cuts a request only grows at its end, so the caches of
 // providers keep working. The log keeps everything.
@@ -73,17 +74,4 @@
 // has got. If the end of the log is damaged, every call without a result counts as INTERRUPTED.
 //
 // The next [Agent.Ask] tells the model about it. [Agent.Continue] does so without a new message.
-//
-// # Contracts
-//
-// Each contract has a number, and the tests that check it have the number in their names. The others are in package session.
-//
-//	H3   a cancel is in the log before the results that it changes, and a resume applies it
-//	H4   notes of results reach the model with the next request, in the order of the calls
-//	H5   only a success ends the turn early, and the other calls of its message still run
-//	H6   the limit is read once for each step
-//	H7   approvals can be asked for a whole message; the policy is asked again before a body that has waited
-//	H8   after a crash, no call runs again, only those that had started and not settled are INTERRUPTED, and a second resume
-//	     changes nothing
-//	H12  a turn that pauses for approvals has the results of a serial run, and an answer counts once
 package harness

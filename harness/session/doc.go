@@ -86,15 +86,4 @@
 // Events have no checksum, so a changed letter in a text is not noticed. A byte order mark, CRLF,
 // empty lines and a missing last line feed do no harm. A log in UTF-16 can be read, but not
 // continued.
-//
-// # Contracts
-//
-// Each contract has a number, and the tests that check it have the number in their names. H3 to H7 are in package harness.
-//
-//	H1   each call in the log has exactly one final result, and the model gets results in its order
-//	H2   the conversation follows from the log alone: the same log gives the same bytes
-//	H8   a log that ends at any byte can be opened, and has every event that was saved
-//	H9   events have the order of their numbers, and a second writer is refused
-//	H10  after a write that failed, nothing more is written
-//	H11  whichever byte of a file is damaged, no saved event is removed from the disk
 package session
