@@ -15,5 +15,6 @@ func TestLogShowsAPendingCall(t *testing.T) {
 	require.NoError(t, err)
 	assert.Regexp(t, `refund a .*PENDING`, out)
 	assert.Contains(t, out, "waits for approval: refund a (it cannot be undone)")
+	assert.Contains(t, out, `arguments {"Key":"a"}`)
 	assert.NotRegexp(t, "interrupted|error", out)
 }

@@ -104,7 +104,8 @@ func openQuestions(v *session.View) string {
 		if q.Reason != "" {
 			b.WriteString(" (" + command.Line(q.Reason) + ")")
 		}
-		b.WriteString("\n" + indent("question "+q.ID))
+		b.WriteString("\n" + indent("arguments "+exactLine(q.Call.Arguments)))
+		b.WriteString(indent("question " + q.ID))
 	}
 	return b.String()
 }
