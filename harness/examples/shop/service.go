@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"net/http"
 	"path/filepath"
 	"strings"
@@ -37,10 +38,20 @@ func sessionsIn(dir string) leadFunc {
 
 func (s *service) routes() http.Handler {
 	mux := http.NewServeMux()
+	mux.HandleFunc("GET /{$}", showUsage)
 	mux.Handle("POST /{tenant}/{session}", withTenant(s.ask))
 	mux.Handle("POST /{tenant}/{session}/{question}", withTenant(s.answer))
 	mux.Handle("GET /{tenant}/{session}", withTenant(s.listQuestions))
 	return http.NewCrossOriginProtection().Handler(http.MaxBytesHandler(mux, 64<<10))
+}
+
+const usage = `POST /north/SESSION           message=refund 1, balance 7, reward 3
+GET  /north/SESSION           lists the open questions
+POST /north/SESSION/QUESTION  answer=yes, answer=always or answer=no
+`
+
+func showUsage(w http.ResponseWriter, _ *http.Request) {
+	_, _ = io.WriteString(w, usage) // fails only if the client has gone
 }
 
 func (s *service) ask(w http.ResponseWriter, r *http.Request) {

@@ -174,6 +174,10 @@ func TestTwoReplicasGetOneAnswer(t *testing.T) {
 	assert.Equal(t, 40+rewardAmount, replicas[0].balance("north"))
 }
 
+func TestPrintedAddressExplainsTheRoutes(t *testing.T) {
+	assert.HTTPBodyContains(t, new(service).routes().ServeHTTP, http.MethodGet, "/", nil, "answer=yes")
+}
+
 func TestBadRequests(t *testing.T) {
 	shop := start(t, t.TempDir(), "")
 	missing := shop.say("/south/chat", "refund 3")
