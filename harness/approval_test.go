@@ -113,13 +113,18 @@ func (l *ledger) pause() string {
 }
 
 func TestH12RestartAtEveryQuestion(t *testing.T) {
-	call := rapid.StringMatching(`(add|refund|get) (a|b|c|ab|bc)`)
+	call := rapid.StringMatching(`(add|refund|get|unknown) (a|b|c|ab|bc)`)
 	message := rapid.Map(rapid.SliceOfN(call, 1, 6), func(calls []string) string { return strings.Join(calls, ", ") })
 	rapid.Check(t, func(t *rapid.T) {
 		messages := rapid.SliceOfN(message, 1, 3).Draw(t, "messages")
 		rejected := rapid.SliceOf(rapid.StringMatching(`[1-3]\.[1-6]`)).Draw(t, "rejected")
 		skip := rapid.Bool().Draw(t, "skipDependents")
+		askWhen := rapid.SampledFrom([]tool.AskWhen{tool.AskEach, tool.AskInOrder, tool.AskFirst}).Draw(t, "askWhen")
+		always := rapid.Bool().Draw(t, "always")
 		decide := func(c tool.Call) tool.Answer {
+			if always { // mixed with rejections, the order of the answers would matter
+				return tool.Answer{Allow: true, Session: true}
+			}
 			return tool.Answer{Allow: !slices.Contains(rejected, c.ID), Text: "not " + c.ID}
 		}
 
@@ -135,7 +140,7 @@ func TestH12RestartAtEveryQuestion(t *testing.T) {
 		late := newLedger(t, messages...)
 		late.config.Limit = rapid.IntRange(0, 2).Draw(t, "limit")
 		late.config.Pipeline.SkipDependents = skip
-		late.config.Pipeline.AskWhen = rapid.SampledFrom([]tool.AskWhen{tool.AskEach, tool.AskInOrder, tool.AskFirst}).Draw(t, "askWhen")
+		late.config.Pipeline.AskWhen = askWhen
 		if rapid.Bool().Draw(t, "keyed") {
 			late.config.Admission = plan.NewKeyed
 		}
@@ -150,6 +155,9 @@ func TestH12RestartAtEveryQuestion(t *testing.T) {
 			require.ErrorIs(t, again, tool.ErrNoQuestion)
 		}
 		require.Equal(t, serial.entries, late.entries)
+		if skip && askWhen == tool.AskFirst {
+			return // it also asks about calls that are skipped later, and the model reads those answers
+		}
 		require.Equal(t, conversation(serial.log.Messages()), conversation(late.log.Messages()))
 	})
 }
@@ -254,6 +262,23 @@ func TestCancelWhileAnUnrelatedCallRuns(t *testing.T) {
 	assert.Equal(t, "1.1.1 APPROVAL_UNAVAILABLE", codes(l.log)[0])
 }
 
+func TestCancelDuringAnAnswerClosesTheOtherQuestions(t *testing.T) {
+	l := newLedger(t, "refund a, refund b, add ab")
+	id := l.pause()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	l.config.Pipeline.Observe = func(context.Context, tool.Event) error {
+		cancel()
+		return nil
+	}
+	_, err := l.restart().Answer(ctx, id, tool.Answer{Text: "offer a voucher"})
+	require.ErrorIs(t, err, context.Canceled)
+	assert.Empty(t, l.questions())
+	assert.Empty(t, l.entries)
+	assert.NotRegexp(t, "PENDING|open", codes(l.log))
+	assert.Contains(t, textOf(l.log.Messages()), "offer a voucher")
+}
+
 func TestWhatLeavesAQuestionOpen(t *testing.T) {
 	l := newLedger(t, "refund a")
 	id := l.pause()
@@ -347,4 +372,27 @@ func TestLateRefusalReachesTheModelWhateverThePolicySays(t *testing.T) {
 		assert.Equal(t, 1, strings.Count(textOf(l.log.Messages()), "offer a voucher"), "action %d", action)
 		assert.Len(t, story(t, l.log, session.Answered), 1, "action %d", action)
 	}
+}
+
+func TestInnerCallDoesNotPauseTheOuterTurn(t *testing.T) {
+	inner := newLedger(t, "refund a")
+	delegate := newTool(t, tool.Spec[none, string]{
+		Name: "delegate", MakesCalls: true,
+		Run: func(ctx context.Context, _ none) (string, error) { return inner.restart().Ask(ctx, "go") },
+	})
+	config := inner.config
+	config.Model = nil
+	config.Tools = newSet(t, delegate, silentProgram(t, free(t, "refund", takes(0))))
+	agent, log, _ := newAgent(t, config, calls("delegate", "program"))
+	_, err := agent.Ask(t.Context(), "go")
+	require.NoError(t, err)
+	log.View(func(v *session.View) {
+		assert.Contains(t, v.Call("1.1.1").Result.Text(), "waits for an approval")
+		assert.Equal(t, tool.ApprovalUnavailable, v.Call("1.1.2.1").Result.Code)
+	})
+
+	agent = inner.restart()
+	_, err = agent.Answer(t.Context(), inner.questions()[0].ID, yes)
+	require.NoError(t, err)
+	assert.Len(t, inner.entries["a"], 1)
 }
