@@ -25,6 +25,7 @@ import (
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/files"
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 	"github.com/keywave-go/keywave/tool/keys"
 	"github.com/keywave-go/keywave/tool/mcp"
 	"github.com/keywave-go/keywave/tool/rules"
@@ -339,6 +340,7 @@ func TestClassification(t *testing.T) {
 
 // A file has the same key for a server as for the tools of package files, however its path is spelled.
 func TestPaths(t *testing.T) {
+	ostest.NeedSymlinks(t)
 	dir := t.TempDir()
 	for _, name := range []string{"served", "project"} {
 		require.NoError(t, os.Mkdir(filepath.Join(dir, name), 0o700))

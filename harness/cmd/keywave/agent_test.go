@@ -168,6 +168,7 @@ func TestNoChildGetsTheKey(t *testing.T) {
 }
 
 func TestAgentGoesOnAfterAKill(t *testing.T) {
+	needProgram(t, "sleep")
 	dir := shareDir(t)
 	url := serveModel(t, []tool.Call{{Name: "shell", Arguments: `{"command":"sleep 1; echo $$ > pid; sleep 1000"}`}})
 	env := []string{"OPENAI_BASE_URL=" + url, "OPENAI_MODEL=m"}

@@ -17,6 +17,7 @@ import (
 )
 
 func TestAgentsInTwoFoldersMakeAllCommits(t *testing.T) {
+	needProgram(t, "sleep")
 	t.Parallel()
 	commits := 4
 	if os.Getenv("KEYWAVE_EXHAUSTIVE") != "" {
@@ -48,6 +49,7 @@ func TestAgentsInTwoFoldersMakeAllCommits(t *testing.T) {
 }
 
 func TestAWaitIsListedAndLimited(t *testing.T) {
+	needProgram(t, "sleep")
 	t.Parallel()
 	dir, state, m := dirWith(t, map[string]string{"a": "text of a"}), t.TempDir(), agenttest.NewModel(t)
 	apart := func(cmd *exec.Cmd) *exec.Cmd { // from the agents of other tests

@@ -61,6 +61,7 @@ func asPowerShellSaves(text string) string {
 }
 
 func TestTwoAgentsCountTogether(t *testing.T) {
+	needProgram(t, "sleep")
 	t.Parallel()
 	dir, m := dirWith(t, map[string]string{"count": "0\n"}), agenttest.NewModel(t)
 	var agents sync.WaitGroup
@@ -78,6 +79,7 @@ func TestTwoAgentsCountTogether(t *testing.T) {
 }
 
 func TestRunWaitsForAnAgentUnlessToldNotTo(t *testing.T) {
+	needProgram(t, "sleep")
 	t.Parallel()
 	dir := dirWith(t, map[string]string{"a": "before", "m": `{"calls":[{"name":"read","arguments":{"path":"a"}}]}`})
 	url := serveModel(t, []tool.Call{{Name: "shell", Arguments: `{"command":":>runs; until [ -e go ]; do sleep 0.05; done; echo later >a"}`}})
@@ -134,7 +136,7 @@ func TestInstructionsAndSettingsReachTheProvider(t *testing.T) {
 		"secret": "password", "AGENTS.md": "outside the repository", "mine": "caf\xe9 rules",
 		"top/.git": "", "top/AGENTS.md": asPowerShellSaves("one\ntwo\n"), "top/a/b/AGENTS.md": "\ufeffthree",
 	})
-	require.NoError(t, os.Symlink("../../secret", filepath.Join(dir, "top/a/AGENTS.md")))
+	symlink(t, "../../secret", filepath.Join(dir, "top/a/AGENTS.md"))
 	m := agenttest.NewModel(t)
 	out := make(chan string, 1)
 	go func() {

@@ -81,6 +81,7 @@ func TestAScreenshotReachesTheModel(t *testing.T) {
 }
 
 func TestLimitAndAdmissionGovernPrograms(t *testing.T) {
+	needProgram(t, "sleep")
 	program := programCall(`await Promise.all([1, 2, 3].map(() => tools.shell({command: "sleep 0.1"})))`)
 	for _, flag := range []string{"--limit=1", "--admission=serial"} {
 		model := serveModel(t, []tool.Call{program})

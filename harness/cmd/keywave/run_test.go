@@ -24,7 +24,7 @@ func onMessage(t *testing.T, dir, message string, args ...string) (string, error
 func TestRunKeepsTheOrderBehindAMovedLink(t *testing.T) {
 	for _, admission := range []string{"waves", "keyed"} {
 		dir := dirWith(t, map[string]string{"draft": "old", "v1/other": ""})
-		require.NoError(t, os.Symlink("v1", filepath.Join(dir, "next")))
+		symlink(t, "v1", filepath.Join(dir, "next"))
 		out, err := onMessage(t, dir, `{"calls": [
 			{"name": "move",  "arguments": {"from": "next", "to": "cur"}},
 			{"name": "read",  "arguments": {"path": "draft"}},

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 )
 
 func fileServer(dir string) []string {
@@ -23,6 +25,7 @@ func TestRelativePathsFollowTheRootsOfTheClient(t *testing.T) {
 }
 
 func TestNoCallPassesOneThatAMovedLinkRedirects(t *testing.T) {
+	ostest.NeedSymlinks(t)
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.Mkdir("old", 0o700))
 	require.NoError(t, os.Symlink("../target", "old/link"))
