@@ -127,7 +127,7 @@ func (l *lease) expire() {
 	}
 	block := l.explain()
 	if block.Process != 0 || block.Problem != "" {
-		l.fail(fmt.Errorf("%w: it has waited %v for %v", ErrBusy, limit, block))
+		l.fail(fmt.Errorf("%w: it has waited %v for %v", ErrMaxWait, limit, block))
 	}
 }
 

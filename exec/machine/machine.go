@@ -39,12 +39,12 @@ func Dir(path string) Option { return func(d *Domain) { d.store.dir = path } }
 func Fallback(warn func(problem string)) Option { return func(d *Domain) { d.warn = warn } }
 
 // MaxWait limits how long a call waits for other processes. Then it is not run, and its error wraps
-// [ErrBusy] and names the call in its way. The time counts from when no earlier call of the same
+// [ErrMaxWait] and names the call in its way. The time counts from when no earlier call of the same
 // Domain conflicts with it. The default, 0, is no limit.
 func MaxWait(limit time.Duration) Option { return func(d *Domain) { d.maxWait = limit } }
 
-// ErrBusy is wrapped by the error of a call that has waited for the time of [MaxWait].
-var ErrBusy = errors.New("what it needs is in use")
+// ErrMaxWait is wrapped by the error of a call that has waited for the time of [MaxWait].
+var ErrMaxWait = errors.New("what it needs is in use")
 
 // A Domain is an [exec.Domain] that the processes of one user share. It holds nothing while it has
 // no calls, so it need not be closed.

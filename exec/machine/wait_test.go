@@ -120,7 +120,7 @@ func TestMaxWait(t *testing.T) {
 
 		began := time.Now()
 		err := enqueue(t, d, plan.Writes("a", "b")).Wait(t.Context())
-		assert.ErrorIs(t, err, ErrBusy)
+		assert.ErrorIs(t, err, ErrMaxWait)
 		assert.Regexp(t, `waited 2s for call 1 of A in process .*shell "make"`, err)
 		assert.InDelta(t, 3*limit, time.Since(began), float64(maxPause), "its own calls do not count")
 		assert.Len(t, files(t, dir), 1, "it leaves the queue")

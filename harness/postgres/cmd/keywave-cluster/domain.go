@@ -147,7 +147,7 @@ func (l *joinedLease) waitInCluster(ctx context.Context) error {
 	if limit := l.domain.maxWait; limit > 0 {
 		timer := time.AfterFunc(limit, func() {
 			if block, waits := shared.Blocked(); waits {
-				cancel(fmt.Errorf("%w: it has waited %v for %v", machine.ErrBusy, limit, block))
+				cancel(fmt.Errorf("%w: it has waited %v for %v", machine.ErrMaxWait, limit, block))
 			}
 		})
 		defer timer.Stop()

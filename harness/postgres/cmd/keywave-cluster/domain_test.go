@@ -35,7 +35,7 @@ func TestWaitForAnotherMachineIsLimited(t *testing.T) {
 		l, err := d.Enqueue(exec.Request{Call: plan.Reads("file/srv/shop/A")})
 		require.NoError(t, err)
 		err = l.Wait(t.Context())
-		assert.ErrorIs(t, err, machine.ErrBusy)
+		assert.ErrorIs(t, err, machine.ErrMaxWait)
 		assert.ErrorContains(t, err, "waited 1m0s for call 1 of session b")
 
 		next, err := d.machine.Enqueue(exec.Request{})
