@@ -22,6 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 	"github.com/keywave-go/keywave/tool/mcp"
 )
 
@@ -77,13 +78,14 @@ var children = map[string]func(rwc io.ReadWriteCloser){
 func TestEnvironment(t *testing.T) {
 	t.Setenv("OPENAI_API_KEY", "secret")
 	t.Setenv("HTTPS_PROXY", "http://proxy")
+	t.Setenv("HOME", t.TempDir())
 	server := child(t, "good")
 	server.Env["TOKEN"] = "given"
 	tools, _, err := start(t, server)
 	require.NoError(t, err)
 	env := run(t, tools, "good__env")
 	assert.NotContains(t, env, "secret")
-	for _, want := range []string{"PATH=" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME"), "TOKEN=given", "KEYWAVE_PARENTS=", "HTTPS_PROXY=http://proxy"} {
+	for _, want := range []string{"=" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME"), "TOKEN=given", "KEYWAVE_PARENTS=", "HTTPS_PROXY=http://proxy"} {
 		assert.Contains(t, env, want)
 	}
 }
@@ -114,6 +116,7 @@ func TestProcesses(t *testing.T) {
 
 // A server that does not end by itself is killed.
 func TestStubbornProcess(t *testing.T) {
+	ostest.NeedUnix(t, "signals")
 	t.Parallel() // it has some seconds to end
 	tools, client, err := start(t, child(t, "stubborn"))
 	require.NoError(t, err)

@@ -3,6 +3,7 @@ package mcp_test
 import (
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -23,7 +24,8 @@ func project(t *testing.T, files ...string) (dir, first string) {
 	for i := 0; i < len(files); i += 2 {
 		file := filepath.Join(dir, files[i])
 		require.NoError(t, os.MkdirAll(filepath.Dir(file), 0o700))
-		require.NoError(t, os.WriteFile(file, []byte(strings.ReplaceAll(files[i+1], "DIR", dir)), 0o600))
+		text := strings.NewReplacer(`"DIR"`, strconv.Quote(dir), "DIR", dir).Replace(files[i+1])
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
 	return dir, filepath.Join(dir, files[0])
 }

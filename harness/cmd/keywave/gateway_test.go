@@ -116,6 +116,7 @@ func TestMCPOffersTheToolsOfServers(t *testing.T) {
 
 // The gateway holds a key while the relay behind it needs the same one.
 func TestRelayIsAServerOfTheGateway(t *testing.T) {
+	needProgram(t, "env")
 	self, err := os.Executable()
 	require.NoError(t, err)
 	dir, rules := t.TempDir(), json.RawMessage(`{"add": {"writes": [{"key": "count"}]}}`)

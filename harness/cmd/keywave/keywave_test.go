@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -137,7 +138,7 @@ func TestSessionInABrowser(t *testing.T) {
 func TestErrorsSayWhatToDo(t *testing.T) {
 	for args, want := range map[string]string{
 		"plna message.json":                  `see keywave --help`,
-		"plan missing.json":                  "no such file",
+		"plan missing.json":                  syscall.ENOENT.Error(),
 		"plan a.go":                          "a.go",
 		"run message.json":                   "--dir=DIR; see keywave run --help",
 		"log empty":                          "the log is empty",
@@ -146,8 +147,8 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 		"run --dir . --limit 0 message.json": "at least one call",
 		"agent --dir . Go":                   "export OPENAI_BASE_URL=http://localhost:11434/v1 OPENAI_MODEL=qwen3",
 		"agent --dir . --model m --base-url http://localhost": "--log of a session that shall go on",
-		"agent --dir . --key-file none Go":                    "key of the server: open none: no such file",
-		"agent --dir . --mcp none Go":                         "read MCP servers: open none: no such file",
+		"agent --dir . --key-file none Go":                    "key of the server: open none: " + syscall.ENOENT.Error(),
+		"agent --dir . --mcp none Go":                         "read MCP servers: open none: " + syscall.ENOENT.Error(),
 	} {
 		_, err := keywave(t, strings.Fields(args)...)
 		require.ErrorContains(t, err, want, args)

@@ -74,7 +74,7 @@ func TestReplayOverwritesNoLog(t *testing.T) {
 
 func TestReplayRefusesItsOwnLogInAPipe(t *testing.T) {
 	if runtime.GOOS == "windows" {
-		t.Skip("there is no /dev/fd")
+		t.Skip("this system lacks /dev/fd")
 	}
 	r, w, err := os.Pipe()
 	require.NoError(t, err)

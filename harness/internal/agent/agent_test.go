@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -23,12 +24,12 @@ import (
 )
 
 func TestServersWorkInTheDirectoryOfTheAgent(t *testing.T) {
-	project := t.TempDir()
+	project, other := t.TempDir(), t.TempDir()
 	file := filepath.Join(t.TempDir(), "mcp.json")
-	require.NoError(t, os.WriteFile(file, []byte(`{"mcpServers": {"a": {"command": "a"}, "b": {"command": "b", "cwd": "/b"}}}`), 0o600))
+	require.NoError(t, os.WriteFile(file, []byte(`{"mcpServers": {"a": {"command": "a"}, "b": {"command": "b", "cwd": `+strconv.Quote(other)+`}}}`), 0o600))
 	h := &Host{flags: Flags{MCP: file, Dir: project}}
 	require.NoError(t, h.readServers())
-	assert.Equal(t, []string{project, "/b"}, []string{h.servers[0].Dir, h.servers[1].Dir})
+	assert.Equal(t, []string{project, other}, []string{h.servers[0].Dir, h.servers[1].Dir})
 }
 
 func TestARepeatIsAdvisedOnlyWhereItCanHelp(t *testing.T) {

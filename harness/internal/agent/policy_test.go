@@ -91,7 +91,7 @@ func TestProgramsReplaceOnlyWhatTheyOrTheModelHaveRead(t *testing.T) {
 		programs []string // of one message
 		want     string
 	}{
-		{[]string{`await tools.shell({command: "cat a"}); await ` + write}, "one"},
+		{[]string{`await tools.shell({command: 'read -r a <a; echo "$a"'}); await ` + write}, "one"},
 		{[]string{"await Promise.all([" + read + ", " + write + "])"}, "one"},
 		{[]string{"return await " + read, "await " + write}, "one"},
 		{[]string{"await " + read + "; await " + write}, "two"},
