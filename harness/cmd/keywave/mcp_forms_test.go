@@ -233,12 +233,12 @@ var formScenarios = []struct {
 		s.finish(s.client, call)
 		s.finish(s.other, s.nextCall())
 	}},
-	{name: "a failed look-up skips no call", transport: "http", options: &formOptions{}, run: func(s formTrial) {
+	{name: "a failed look-up skips no call", forms: []form{agentForm}, options: &formOptions{}, run: func(s formTrial) {
 		s.client.send("look", "change")
 		s.nextCall().result(`{"isError":true,"content":[]}`)
 		s.nextCall().answer("finished")
 	}},
-	{name: "a free tool needs approval", forms: []form{agentForm}, transport: "http", options: &formOptions{asks: true}, run: func(s formTrial) {
+	{name: "a free tool needs approval", forms: []form{agentForm}, options: &formOptions{asks: true}, run: func(s formTrial) {
 		s.client.send("mail")
 		s.gets(s.client, "approv")
 		s.noCall()
@@ -265,6 +265,9 @@ func TestMCPInEveryForm(t *testing.T) {
 	t.Parallel()
 	for _, transport := range []string{"stdio", "http"} {
 		t.Run(transport, func(t *testing.T) {
+			if transport == "http" && os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+				t.Skip("it starts 20 more processes; set KEYWAVE_EXHAUSTIVE=1")
+			}
 			t.Parallel()
 			s := formTrial{T: t, server: newMockServer(t, transport == "http"), stateDir: t.TempDir()}
 			clients, others := s.startAll(), s.startAll()

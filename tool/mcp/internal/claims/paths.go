@@ -59,6 +59,9 @@ func (s *Server) AddRoot(uri string) {
 }
 
 func pathOfURI(uri string) (string, bool) {
+	if rest, ok := strings.CutPrefix(uri, "file://"); ok && filepath.VolumeName(rest) != "" {
+		uri = "file:///" + filepath.ToSlash(rest) // the drive would be taken for a host
+	}
 	u, err := url.Parse(uri)
 	if err != nil || u.Scheme != "file" {
 		return "", false

@@ -20,8 +20,8 @@ const NoticeProgress = 0
 
 // startNotices needs Queue.mu.
 func (t *Ticket) startNotices() {
-	if t.notice == nil && t.hold.Waits != nil {
-		t.notice = time.AfterFunc(noticeDelay, func() { t.tellWait("", t.hold.Waits) })
+	if tell := t.hold.Waits; t.notice == nil && tell != nil {
+		t.notice = time.AfterFunc(noticeDelay, func() { t.tellWait("", tell) })
 	}
 	if t.warning == nil && t.wait.For == exec.WaitDomain {
 		subject := fmt.Sprintf("call %d ", t.hold.By.Call+1)

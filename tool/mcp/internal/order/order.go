@@ -194,7 +194,7 @@ func (t *Ticket) Sent() {
 	}
 }
 
-// Leave ends the call, whether it has entered or not.
+// Leave ends the call, whether it has entered or not. Enter must not be in progress.
 func (t *Ticket) Leave() {
 	t.Sent()
 	if t.place == nil {
@@ -207,6 +207,8 @@ func (t *Ticket) Leave() {
 	t.Release()
 	t.place.Leave()
 	t.place.Skip()
+	// The gate can remember a place for a while, which must not keep large arguments alive.
+	t.call.Classify, t.hold = nil, Hold{}
 }
 
 func (q *Queue) observe(e exec.Event) {
@@ -228,18 +230,4 @@ func (t *Ticket) startWaiting(w exec.Wait) {
 	t.wait = &w
 	t.startNotices()
 	t.wakeLaterCalls()
-}
-
-type sentKey struct{}
-
-// OnSent returns a context for a call through package mcp, which calls sent when it has written it.
-func OnSent(ctx context.Context, sent func()) context.Context {
-	return context.WithValue(ctx, sentKey{}, sent)
-}
-
-// ReportSent calls the function of [OnSent], if there is one.
-func ReportSent(ctx context.Context) {
-	if sent, ok := ctx.Value(sentKey{}).(func()); ok {
-		sent()
-	}
 }
