@@ -38,6 +38,7 @@ func (t *Ticket) stopNotices() {
 	if t.warning != nil {
 		t.warning.Stop()
 	}
+	t.notice, t.warning = nil, nil // a stopped timer still refers to the call
 }
 
 func (t *Ticket) tellWait(subject string, tell func(text string)) {

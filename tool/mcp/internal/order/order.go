@@ -208,6 +208,7 @@ func (t *Ticket) Leave() {
 	t.place.Leave()
 	t.place.Skip()
 	// The gate can remember a place for a while, which must not keep large arguments alive.
+	t.stopNotices()
 	t.call.Classify, t.hold = nil, Hold{}
 }
 
