@@ -213,6 +213,8 @@ func TestRefusalForAnotherCauseCostsFewRequests(t *testing.T) {
 	refuses = true
 	_, err := agent.Ask(t.Context(), "go on")
 	require.ErrorIs(t, err, errUnexplained)
+	t.Logf("%d requests", refusals)
 	assert.LessOrEqual(t, refusals, 15)
+	assert.ErrorContains(t, err, "window")
 	assert.Empty(t, story(t, log, session.Shortened))
 }

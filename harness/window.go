@@ -106,15 +106,18 @@ func (s *step) recordCut(cut session.Cut, refused *response) error {
 
 // giveUp returns the outcome of a request that no cut has helped.
 func (s *step) giveUp(refused *response) (session.Message, error) {
+	if refused.err == nil {
+		return refused.failure()
+	}
 	const goOn = "go on, and the middle of your long message is left out"
 	hasLongMessage := false
 	s.log.View(func(v *session.View) { hasLongMessage = len(newCutter(v, v.Cut).longMessages().current) > 0 })
 	if !refused.tooLong() {
-		message, err := refused.failure()
-		if err != nil && hasLongMessage {
-			err = fmt.Errorf("%w; if the length is the cause, %s", err, goOn)
+		advice := "set the agent's window to the model's context length"
+		if hasLongMessage {
+			advice = goOn
 		}
-		return message, err
+		return session.Message{}, fmt.Errorf("model: %w; if the length is the cause, %s", refused.err, advice)
 	}
 	err := refused.err
 	if !errors.Is(err, ErrTooLong) {

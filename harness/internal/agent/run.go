@@ -13,7 +13,6 @@ import (
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/internal/command"
 	"github.com/keywave-go/keywave/harness/internal/screen"
-	"github.com/keywave-go/keywave/harness/internal/toolong"
 	"github.com/keywave-go/keywave/harness/openai"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/harness/web"
@@ -182,8 +181,6 @@ func advise(err error, again string) error {
 	switch {
 	case errors.Is(err, openai.ErrTooManyTools):
 		return fmt.Errorf("%w; use --code, or list tools under disabledTools in the file of --mcp", err)
-	case errors.Is(err, toolong.ErrUnexplained):
-		return fmt.Errorf("%w; if the context is full, set --window", err)
 	case again == "":
 		return err
 	case errors.Is(err, harness.ErrCutOff):
