@@ -28,7 +28,7 @@ func obviousTools(storeChecks bool) func(*shop) ([]*tool.Tool, error) {
 			Classify: func(in byID) (plan.Call, error) { return plan.Writes("orders/" + in.ID), nil },
 			Run: func(ctx context.Context, in byID) (order, error) {
 				if !storeChecks {
-					ctx = exec.Detach(ctx)
+					ctx = exec.WithoutChecks(ctx)
 				}
 				return s.cancel(ctx, in)
 			},
