@@ -48,8 +48,9 @@
 //	git status ., git diff HEAD -- src           allowed
 //	git status, git diff, git show HEAD:a        asked about, unless a rule of Allow names them
 //
-// Git still applies the user's settings, so git remote -v shows URLs as url.insteadOf rewrites
-// them. git diff counts as a read although it can refresh the file times that the index caches.
+// Policy asks about git remote -v if url.insteadOf is set, because that often adds a token to URLs.
+//
+// git diff counts as a read although it can refresh the file times that the index caches.
 // That changes nothing that is staged, but a listing of .git at the same moment can show
 // index.lock.
 //

@@ -1,10 +1,12 @@
 package shell
 
 import (
+	"context"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/keywave-go/keywave/tool/internal/git"
 )
@@ -30,8 +32,19 @@ func (a *analysis) gitReach(v *invocation) string {
 		return "it reads git's settings in your home directory, which can contain keys"
 	case topIsOutside && !keepsToItsDirectory(v):
 		return "git can read all of " + top + ", which is more than the working directory"
+	case found && showsRewrittenURLs(v, top):
+		return "git rewrites URLs with your setting url.insteadOf, which can contain keys"
 	}
 	return ""
+}
+
+func showsRewrittenURLs(v *invocation, top string) bool {
+	if !strings.HasPrefix(v.name, "git remote") || len(v.all) == 0 {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	return git.RewritesURLs(ctx, top)
 }
 
 // publicSetting matches settings of git whose values are no secrets.

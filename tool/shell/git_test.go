@@ -109,3 +109,14 @@ func TestReadsDoNotClaimNeighbouringProjects(t *testing.T) {
 		}
 	}
 }
+
+func TestURLsAreAskedAboutIfTheUsersSettingsRewriteThem(t *testing.T) {
+	const addRemote = "git remote add origin https://example.com/a; "
+	assert.False(t, asks(t, newRepository(t, addRemote), "git remote -v"))
+	root := newRepository(t, addRemote+"git config --global url.https://SECRET@example.com.insteadOf https://example.com")
+	for _, command := range []string{"git remote -v", "git remote get-url origin"} {
+		assert.Contains(t, runCommand(t, t.Context(), root, arguments{Command: command}).Text(), "SECRET")
+		assert.True(t, asks(t, root, command), command)
+	}
+	assert.False(t, asks(t, root, "git remote"))
+}

@@ -64,6 +64,12 @@ func ExcludeFiles(ctx context.Context, top string) []string {
 	return paths
 }
 
+// RewritesURLs reports whether a setting such as url.*.insteadOf applies in a repository. It also
+// reports true if ctx ends before git answers.
+func RewritesURLs(ctx context.Context, top string) bool {
+	return output(ctx, top, "config", "--get-regexp", `^url\.`) != "" || ctx.Err() != nil
+}
+
 func defaultExcludeFile() string {
 	settings := os.Getenv("XDG_CONFIG_HOME")
 	if settings == "" {
