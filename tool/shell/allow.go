@@ -26,9 +26,10 @@ import (
 //	go test; rm x                          asked about
 //
 // A rule for a program that usually only reads, such as "git diff", "sort" or "find", does not
-// cover paths outside of the root, nor options that can write or run something, unless it names
-// them: "git diff" does not include "git diff --output=FILE", but "sort -o" includes "sort -o a a".
-// A rule for sed includes -i, which writes only the files that it reads.
+// cover options and scripts that may write or run something, unless it names them: "git diff" does
+// not include "git diff --output=FILE", but "sort -o" includes "sort -o a a". A rule for sed
+// includes -i, as GNU's sed understands it. Such writes, and git's reads, are covered only for
+// paths in the root. Other reads are covered anywhere, so "cat" allows reading every file.
 //
 // No rule applies to a command that sets or uses a variable other than $?, has a substitution,
 // or redirects to or from a file other than /dev/null. A rule whose program is a relative path,
@@ -37,20 +38,20 @@ import (
 // An allowed command still runs alone, unless [Overlap] names it too. A rule that is not a list
 // of plain or quoted words allows nothing, and [New] returns an error for it.
 func Allow(commands ...string) Option {
-	rules, err := parseRules("allow", commands)
+	rules, err := parseRules(commands)
 	return func(o *options) {
 		o.allowed = append(o.allowed, rules...)
 		o.err = cmp.Or(o.err, err)
 	}
 }
 
-// parseRules returns the valid rules of [Allow] or [Overlap], and an error if there are others.
-func parseRules(verb string, commands []string) (rules [][]string, err error) {
+// parseRules returns the valid rules of [Allow], and an error if there are others.
+func parseRules(commands []string) (rules [][]string, err error) {
 	for _, command := range commands {
 		words := parseRule(command)
 		if len(words) == 0 {
-			err = fmt.Errorf("cannot %s %q: want a program and its first arguments, such as "+
-				`"go test", without patterns, variables or operators`, verb, command)
+			err = fmt.Errorf("cannot allow %q: want a program and its first arguments, such as "+
+				`"go test", without patterns, variables or operators`, command)
 			continue
 		}
 		rules = append(rules, words)
@@ -108,7 +109,10 @@ var inPlace = regexp.MustCompile(`^(-[nErsuz]*i|--in-place=?)[\w.~]*$`)
 func (a *analysis) checkAllowed(name string, args []arg) error {
 	named := len(longestRule(a.allowed, name, args)) - 1
 	p, start, found := lookUp(name, args)
-	if !found || p.marks["CHANGES"] || named == len(args) {
+	if found && p.marks["-*"] { // it cannot write, so the rule is there for paths outside of the root
+		return nil
+	}
+	if !found || named == len(args) || isOrdinaryChange(p, args[start:]) {
 		a.writes = true
 		return nil
 	}
@@ -120,7 +124,7 @@ func (a *analysis) checkAllowed(name string, args []arg) error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("the rule does not cover these arguments: %w", err)
-	case reader.ask != "":
+	case reader.ask != "" && (canWrite || name == "git"):
 		return errors.New(reader.ask)
 	case canWrite && reader.usesGitData:
 		return errors.New("it can change a file in .git")
@@ -128,6 +132,41 @@ func (a *analysis) checkAllowed(name string, args []arg) error {
 	a.writes = a.writes || canWrite
 	a.alone = cmp.Or(a.alone, reader.alone)
 	return nil
+}
+
+// isOrdinaryChange reports whether a program that can also read is used for the changes that it is
+// made for. A rule covers these.
+func isOrdinaryChange(p program, args []arg) bool {
+	switch p.name {
+	case "git config":
+		canLeaveRepository := func(x arg) bool {
+			return x.pattern || strings.HasPrefix(x.text, "-") && !localConfig.MatchString(x.text)
+		}
+		return !slices.ContainsFunc(args, canLeaveRepository)
+	case "git reflog":
+		return len(args) > 0 && (args[0].text == "expire" || args[0].text == "delete")
+	}
+	return p.marks["CHANGES"]
+}
+
+// localConfig matches options with which git config changes the repository's own settings.
+var localConfig = regexp.MustCompile(`^--(local|add|unset|unset-all|replace-all|bool|int)$`)
+
+var (
+	// longOption matches a long option that has no path in it.
+	longOption = regexp.MustCompile(`^--[a-z][a-z0-9-]+(=[\w,-]*)?$`)
+
+	// unsafeOption matches the options with which rg or a reading command of git writes or runs
+	// something. Git also takes abbreviations.
+	unsafeOption = regexp.MustCompile(`^(--(ou|op|ext|pre(=|$)|hostname-bin|help)|-\w*O)`)
+)
+
+// ruleCovers reports whether a rule covers an option that the table does not have, as it lacks many
+// harmless ones of git and rg. All arguments count, since it is no longer known which are values.
+func (v *invocation) ruleCovers(option string) bool {
+	gitOrRipgrep := v.marks["PROJECT"] && v.name != "git config"
+	isUnsafe := func(x arg) bool { return unsafeOption.MatchString(x.text) }
+	return gitOrRipgrep && longOption.MatchString(option) && !slices.ContainsFunc(v.all, isUnsafe)
 }
 
 // withoutUnlocked returns the arguments of a program without the options that a rule unlocks. Its

@@ -92,7 +92,11 @@ func TestARuleForAReadingProgramUnlocksOnlyTheOptionsThatItNames(t *testing.T) {
 		{"find", []string{"src"}, []string{". -fprint ../x", ". -exec rm {} +", ".. -delete"}},
 		{"sed", []string{"-i s/1/2/ a", "-i.bak -e 1d src/*.go"}, []string{"'w ../x' a", "-i 1d ../x", "-i 1d . .git/config", "'-i../*' 1d a"}},
 		{"sed -i", []string{"s/1/2/ a", "-e 1d a", "'' 1d a"}, []string{"'' 'w x' a", "'1e rm a' a"}},
-		{"cat ../x", []string{""}, []string{"../y"}},
+		{"sed", []string{"-i '/x/a new; w text' a", "-i '1i\\\nnew' a", "-n 1p ../x"}, []string{"'1a new\nw x' a", "-e '1a new' -e 'w x' a"}},
+		{"awk", []string{"'$1 > 2 || $2 {print}' a"}, []string{`'$1 > 2 {print > "x"}' a`, `'{print | "sh"}' a`}},
+		{"git", []string{"status --renames", "config user.name x", "reflog expire --all"}, []string{"grep --op=rm x", "config -f ../x a.b c"}},
+		{"rg", []string{"--no-require-git x ../y"}, []string{"--pre rm x", "--pre-glob -e --pre=rm x"}},
+		{"cat", []string{"../y"}, []string{"a >../y"}},
 		{"ps", []string{"aux"}, nil},
 	} {
 		for _, rest := range tt.allowed {
@@ -108,6 +112,13 @@ func TestOverlapParsesItsRulesAsAllowDoes(t *testing.T) {
 	root := newRoot(t)
 	_, err := Classify(root, "pytest -m 'not slow' -q", Overlap(`pytest -m "not slow"`))
 	assert.NoError(t, err)
-	_, err = New(root, Overlap("go vet; ls"))
-	assert.ErrorContains(t, err, `cannot overlap "go vet; ls"`)
+}
+
+func TestOverlapTakesOtherRulesLiterally(t *testing.T) {
+	root := newRoot(t)
+	rules := Overlap("go test -run A|B", "CI=1 npm test", "")
+	_, err := New(root, rules)
+	require.NoError(t, err)
+	_, err = Classify(root, "go test -run 'A|B' .", rules)
+	assert.NoError(t, err)
 }

@@ -157,6 +157,7 @@ type invocation struct {
 
 	used      []string // the names of its options, except for numbers
 	separated int      // how many arguments follow "--"
+	underRule bool     // see [analysis]
 }
 
 // usesOnly reports whether all options of the invocation are in a list with spaces between them.
@@ -183,7 +184,7 @@ func (a *analysis) program(name string, p program, args []arg) error {
 
 // invoke follows the arguments of a program. With first, its options end at the first operand.
 func (a *analysis) invoke(name string, p program, args []arg, first bool) error {
-	v := &invocation{program: p, all: args, args: args, here: p.marks["."], given: p.text == ""}
+	v := &invocation{program: p, all: args, args: args, here: p.marks["."], given: p.text == "", underRule: a.underRule}
 	for ended := false; len(v.args) > 0; ended = ended || first && len(v.plain) > 0 {
 		x := v.next()
 		if !x.quoted || x.option && !ended {
@@ -303,6 +304,9 @@ func (a *analysis) option(v *invocation, text string) error {
 		attached = value != ""
 	}
 	kind, ok := v.options[name]
+	if !ok && v.underRule && v.ruleCovers(text) {
+		return nil
+	}
 	if !ok || letter && strings.HasPrefix(value, "-") || letter && attached && kind != "" && v.marks["APART"] {
 		return fmt.Errorf("%s %s is not known to only read", v.name, text)
 	}

@@ -12,9 +12,13 @@ func (v *invocation) check(x arg) error {
 	ok := true
 	switch v.text {
 	case "SED":
-		ok = x.known && sedOnlyEdits(x.text)
+		ok = x.known && sedOnlyEdits(x.text, v.underRule)
 	case "AWK":
-		ok = x.known && !awkCanWrite.MatchString(x.text)
+		script := x.text
+		if v.underRule {
+			script = withoutConditions(script)
+		}
+		ok = x.known && !awkCanWrite.MatchString(script)
 	case "JQ":
 		ok = x.known && !jqCanImport.MatchString(x.text)
 	case "PRINTF":
@@ -35,6 +39,14 @@ func (v *invocation) check(x arg) error {
 // arguments, or the environment.
 var awkCanWrite = regexp.MustCompile(`>([^=]|$)|[|@]|system|getline|ARG|ENVIRON|SYMTAB`)
 
+// withoutConditions replaces the operators of an awk program that only look like redirections:
+// "||", and ">" before the first print.
+func withoutConditions(script string) string {
+	script = strings.ReplaceAll(script, "\\\n", "")
+	before, after, _ := strings.Cut(strings.ReplaceAll(script, "||", " "), "print")
+	return strings.ReplaceAll(before, ">", " ") + " " + after
+}
+
 var (
 	jqCanImport  = regexp.MustCompile(`\b(import|include|modulemeta)\b|(^|[^.\w])env\b|ENV`) // files from anywhere, or the environment
 	printfCanSet = regexp.MustCompile(`%[^%a-zA-Z\\]*[hjlLqtz]*n`)                           // a variable, also PATH
@@ -44,12 +56,13 @@ var (
 	sedAddress = regexp.MustCompile(`^[0-9$,~+! \t]+`)
 	sedCommand = regexp.MustCompile(`^[pPdDnNgGhHxlqQ=][ \t]*[0-9]*[ \t]*([;}\n]|$)`)
 	sedFlags   = regexp.MustCompile(`^[gpiImM0-9]*[ \t]*([;}\n]|$)`)
+	sedAddText = regexp.MustCompile(`(?s)^[aic](\\.|[^\\\n])+\n?$`)
 	sedSet     = regexp.MustCompile(`^\[\^?\]?([^]\\[]|\[:[a-z]+:\])*\]`)
 )
 
 // sedOnlyEdits reports whether a sed script neither reads or writes other files nor runs commands. It does not know all of
-// sed.
-func sedOnlyEdits(script string) bool {
+// sed. With addsText, its last command may be a, i or c.
+func sedOnlyEdits(script string, addsText bool) bool {
 	for s, ok := script, true; ; {
 		if s = strings.TrimLeft(s, "; \t\n{}"); s == "" {
 			return true
@@ -66,6 +79,9 @@ func sedOnlyEdits(script string) bool {
 		}
 		if strings.HasPrefix(s, "{") {
 			continue
+		}
+		if addsText && sedAddText.MatchString(s) {
+			return true
 		}
 		end := sedCommand
 		if s != "" && (s[0] == 's' || s[0] == 'y') && len(s) > 2 {

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -38,14 +37,18 @@ func newOptions(opts []Option) options {
 
 // Overlap declares commands that may run beside calls that do not write to the project, such as "go test" or "npm run lint".
 // They must bear to run at the same time as themselves and each other. [Policy] still asks about them,
-// unless [Allow] names them too. Its rules are written like those of Allow, and [New] returns an
-// error for one that is not valid. Blank ones are ignored.
+// unless [Allow] names them too. Its rules are written like those of Allow. Nothing in them is
+// expanded, so one with a pattern, a variable or an operator matches only those very characters.
 func Overlap(commands ...string) Option {
-	isBlank := func(command string) bool { return strings.TrimSpace(command) == "" }
-	rules, err := parseRules("overlap", slices.DeleteFunc(slices.Clone(commands), isBlank))
 	return func(o *options) {
-		o.declared = append(o.declared, rules...)
-		o.err = cmp.Or(o.err, err)
+		for _, command := range commands {
+			// A rule also counts with its words taken literally, so they need no quotes.
+			for _, words := range [][]string{parseRule(command), strings.Fields(command)} {
+				if len(words) > 0 {
+					o.declared = append(o.declared, words)
+				}
+			}
+		}
 	}
 }
 
@@ -115,8 +118,7 @@ func Policy(root *keys.Root, call *tool.Invocation, opts ...Option) tool.Verdict
 
 // Env returns variables that a host must add to the environment of a command for the answer of [Classify] to hold. Without
 // them, git status writes the index, and bash and other programs can run what the environment
-// names. PWD must be the
-// root without links, as in the tool of [New].
+// names. PWD must be the root without links, as in the tool of [New].
 func Env() []string {
 	env := []string{
 		"BASH_ENV=", "CDPATH=", "GIT_OPTIONAL_LOCKS=0", "GIT_PAGER=cat", "GIT_TERMINAL_PROMPT=0", "PAGER=cat",
