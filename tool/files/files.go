@@ -65,6 +65,7 @@ type workspace struct {
 
 	protectedSince atomic.Pointer[time.Time] // see [Workspace.ProtectUnseen]; nil: it is off
 	received       receipts
+	confirmSeen    func(call *tool.Invocation, text string) error // can be nil
 }
 
 // New returns the tools for a directory. They need the root until their last call has ended. Give each agent tools of its

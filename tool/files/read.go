@@ -23,8 +23,8 @@ type readArgs struct {
 	Limit  int    `json:"limit,omitempty" jsonschema:"how many lines to read at most; 2000 by default, and all in a program"`
 	Column int    `json:"column,omitempty" jsonschema:"the byte of the first line to begin at, counting from 1: for the rest of a line that was cut"`
 
-	at       place
-	cutAfter func(line int) // notes that the model gets fewer lines; nil if the call has not run
+	at        place
+	shortened func(shown readValue) // notes that the model gets less; nil if the call has not run
 }
 
 type readValue struct {
@@ -77,8 +77,8 @@ func (v readValue) header() string {
 
 func shortenRead(in *readArgs, v readValue, room int) []tool.Block {
 	v = v.within(room)
-	if in != nil && in.cutAfter != nil {
-		in.cutAfter(v.To)
+	if in != nil && in.shortened != nil {
+		in.shortened(v)
 	}
 	return []tool.Block{{Text: v.text()}}
 }
@@ -126,8 +126,8 @@ func (w *workspace) read(ctx context.Context, in *readArgs) (v readValue, err er
 	switch { // after any other error, such as a cancel, the agent knows nothing new
 	case err == nil:
 		w.seen.Store(p.Key, version)
-		w.received.add(p.Key, version, v.Lines, sentLines{v.From, v.To, originOf(call)})
-		in.cutAfter = func(line int) { w.received.shorten(p.Key, originOf(call), line) }
+		w.received.add(p.Key, version, v, originOf(call))
+		in.shortened = func(shown readValue) { w.received.shorten(p.Key, shown, originOf(call)) }
 	case err == errNotText, err == errNoBOM:
 		w.seen.Store(p.Key, version)
 		w.received.addWhole(p.Key, version, originOf(call))

@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -19,12 +20,33 @@ type receipts struct {
 type receipt struct {
 	version string
 	lines   int
-	parts   []sentLines // sorted by their first lines
+	parts   []sentText // sorted by their starts
 }
 
-type sentLines struct {
-	from, to int
-	read     origin // empty: they have arrived
+// sentText is a part of a file without gaps. It ends before to.
+type sentText struct {
+	from, to textPosition
+	read     origin // empty: it has arrived
+}
+
+type textPosition struct{ line, column int }
+
+func startOfLine(line int) textPosition { return textPosition{line, 1} }
+
+func (p textPosition) compare(other textPosition) int {
+	return cmp.Or(p.line-other.line, p.column-other.column)
+}
+
+// partsOf returns the text that a read shows, which has a gap after each line that is cut.
+func partsOf(v readValue, read origin) (parts []sentText) {
+	from := textPosition{v.From, max(v.Column, 1)}
+	for _, cut := range v.Long {
+		if cut.Line <= v.To {
+			parts = append(parts, sentText{from, textPosition{cut.Line, cut.Column}, read})
+			from = startOfLine(cut.Line + 1)
+		}
+	}
+	return append(parts, sentText{from, startOfLine(v.To + 1), read})
 }
 
 // An origin identifies a call: first a call of the model, then the call that this one has made, and
@@ -56,13 +78,19 @@ func (o origin) madeWith(other origin) bool {
 
 // isWholeFor reports whether all lines had arrived when a call was made.
 func (r *receipt) isWholeFor(call origin) bool {
-	last := 0
+	end := startOfLine(1)
 	for _, part := range r.parts {
-		if part.from <= last+1 && !part.read.madeWith(call) {
-			last = max(last, part.to)
+		continues := part.from.compare(end) <= 0 && part.to.compare(end) > 0
+		if continues && !part.read.madeWith(call) {
+			end = part.to
 		}
 	}
-	return last >= r.lines
+	return end.line > r.lines
+}
+
+func (r *receipt) add(v readValue, read origin) {
+	r.parts = append(r.parts, partsOf(v, read)...)
+	slices.SortFunc(r.parts, func(a, b sentText) int { return a.from.compare(b.from) })
 }
 
 // has reports whether a version of a file had arrived when a call was made.
@@ -74,7 +102,7 @@ func (s *receipts) has(key, version string, call origin) bool {
 }
 
 // add notes that some of the lines of a file were read.
-func (s *receipts) add(key, version string, lines int, part sentLines) {
+func (s *receipts) add(key, version string, v readValue, read origin) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.byKey == nil {
@@ -82,34 +110,33 @@ func (s *receipts) add(key, version string, lines int, part sentLines) {
 	}
 	r := s.byKey[key]
 	sameVersion := r != nil && r.version == version
-	if sameVersion && r.isWholeFor(part.read) {
+	if sameVersion && r.isWholeFor(read) {
 		return
 	}
-	if !sameVersion || r.lines != lines { // an edit has shifted the lines
-		r = &receipt{version: version, lines: lines}
+	if !sameVersion || r.lines != v.Lines { // an edit has shifted the lines
+		r = &receipt{version: version, lines: v.Lines}
 		s.byKey[key] = r
 	}
-	r.parts = append(r.parts, part)
-	slices.SortFunc(r.parts, func(a, b sentLines) int { return a.from - b.from })
+	r.add(v, read)
 }
 
 // addWhole notes a version that the model has written, or one that has no lines to show.
 func (s *receipts) addWhole(key, version string, read origin) {
-	s.add(key, version, 1, sentLines{from: 1, to: 1, read: read})
+	s.add(key, version, readValue{From: 1, To: 1, Lines: 1}, read)
 }
 
-// shorten notes that the result of a read was cut after a line.
-func (s *receipts) shorten(key string, read origin, last int) {
+// shorten notes that the result of a read was cut.
+func (s *receipts) shorten(key string, shown readValue, read origin) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.byKey[key]
 	if r == nil {
 		return
 	}
-	for i, part := range r.parts {
-		if len(read) > 0 && slices.Equal(part.read, read) {
-			r.parts[i].to = last
-		}
+	isOfRead := func(part sentText) bool { return len(read) > 0 && slices.Equal(part.read, read) }
+	if slices.ContainsFunc(r.parts, isOfRead) {
+		r.parts = slices.DeleteFunc(r.parts, isOfRead)
+		r.add(shown, read)
 	}
 }
 

@@ -3,6 +3,7 @@ package files
 import (
 	"encoding/json"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -33,11 +34,12 @@ func (w *workspace) restoreRead(result tool.Result) {
 		return
 	}
 	w.seen.Store(p.Key, v.Version)
-	w.received.add(p.Key, v.Version, v.Lines, sentLines{from: v.From, to: v.To})
+	w.received.add(p.Key, v.Version, v, nil)
 }
 
-// readHeader matches the start of [readValue.header].
-var readHeader = regexp.MustCompile(`^(.+?): \d+ bytes?, version ([0-9a-f]+), lines (\d+)-(\d+) of (\d+)`)
+// readHeader matches [readValue.header].
+var readHeader = regexp.MustCompile(`^(.+?): \d+ bytes?, version ([0-9a-f]+), lines (\d+)-(\d+) of (\d+)` +
+	`(?:, from column (\d+))?(?:.* goes on at offset (\d+), column (\d+))?`)
 
 // recordedRead returns what a stored result of read has shown, with an empty path for nothing. The
 // header decides, because a log drops large values, and a budget shortens only the text.
@@ -62,6 +64,13 @@ func recordedRead(result tool.Result) (v readValue) {
 	v.From, _ = strconv.Atoi(header[3])
 	v.To, _ = strconv.Atoi(header[4])
 	v.Lines, _ = strconv.Atoi(header[5])
+	v.Column, _ = strconv.Atoi(header[6])
+	var cut longLine
+	cut.Line, _ = strconv.Atoi(header[7])
+	cut.Column, _ = strconv.Atoi(header[8])
+	if cut.Line > 0 && !slices.Contains(v.Long, cut) { // nothing says what is whole after this cut
+		v.To, v.Long = cut.Line, []longLine{cut}
+	}
 	return v
 }
 

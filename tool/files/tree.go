@@ -50,6 +50,12 @@ func (v treeValue) text() string { return printable(v.Path) + ": " + v.done }
 func (w *workspace) moves(in *moveArgs) (plan.Call, error) {
 	in.from.Path, in.from.err = w.root.NoFollow(in.From)
 	in.to.Path, in.to.err = w.root.NoFollow(in.To)
+	if in.from.err == nil && w.staysOutside(in.To, in.to.err) {
+		return failedMove(in.from.Path, in.To), nil
+	}
+	if in.to.err == nil && w.staysOutside(in.From, in.from.err) {
+		return failedMove(in.to.Path, in.From), nil
+	}
 	if info, err := w.root.Lstat(in.from.Rel); err == nil && !info.Mode().IsRegular() {
 		return plan.Call{}, nil
 	}
@@ -57,6 +63,14 @@ func (w *workspace) moves(in *moveArgs) (plan.Call, error) {
 		return plan.Call{}, err
 	}
 	return w.changes(in.from.Path, in.to.Path)
+}
+
+// failedMove classifies a move into or out of the root. It claims the path inside, so that its
+// failure skips a later removal of that.
+func failedMove(inside keys.Path, outside string) plan.Call {
+	c := plan.Writes(outsideKey(outside))
+	c.Claims = append(c.Claims, inside.Claims(plan.Write)...)
+	return c
 }
 
 // movable returns what a call moves, or why it cannot be moved.

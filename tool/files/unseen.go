@@ -8,21 +8,32 @@ import (
 	"time"
 
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/charset"
 	"github.com/keywave-go/keywave/tool/keys"
 )
 
 // ProtectUnseen keeps the tools from destroying text that the model has not seen. A write, a
 // removal or a move over a file then fails if the file was changed or created after since, unless
-// the model has written its present version or has received all of its lines from read. Pass the
+// the model has written its present version or has received all of its text from read. Pass the
 // time at which the session began, also after a restart, and see [Workspace.Restore].
 //
 // A read in the same message does not count, because the model has not yet got its result. Neither
 // does cat in a shell, or naming the version. A program's read counts for the calls that the
-// program makes afterwards, and for later messages. Edits need no read, since they keep the rest.
+// program makes afterwards, and for later messages, unless [ConfirmSeen] objects. Edits need no
+// read, since they keep the rest.
 //
 // Changes are recognized by the times of files. So one can be missed if a file server's clock is
 // behind, if a whole directory of older files is moved into place, or on Windows a single one.
 func (ws *Workspace) ProtectUnseen(since time.Time) { ws.w.protectedSince.Store(&since) }
+
+// ConfirmSeen adds a condition to [Workspace.ProtectUnseen], for hosts in which the result of a
+// read may not reach the model, for example because it stays in a program. Before a call destroys a
+// changed text file that has been read, confirm gets its text, and the call fails with its error.
+// Files over 64 MiB are not passed. confirm can be called concurrently, and more than once for a
+// call.
+func ConfirmSeen(confirm func(call *tool.Invocation, text string) error) Option {
+	return func(w *workspace) { w.confirmSeen = confirm }
+}
 
 var errUnseen = errors.New("it has changed during this session, and you have not seen all of it as it is now: " +
 	"read it with the read tool, and look at the result before you replace or remove it")
@@ -51,10 +62,26 @@ func (w *workspace) mustBeSeen(ctx context.Context, call *tool.Invocation, p key
 		return nil
 	}
 	version, err := w.currentVersion(ctx, p.Rel)
-	if err != nil || version == next || w.received.has(p.Key, version, originOf(call)) {
+	if err != nil || version == next {
 		return err
 	}
-	return errUnseen
+	if !w.received.has(p.Key, version, originOf(call)) {
+		return errUnseen
+	}
+	if w.confirmSeen == nil {
+		return nil
+	}
+	data, err := w.load(ctx, p.Rel)
+	switch {
+	case errors.Is(err, errTooLarge), charset.Binary(data):
+		return nil
+	case err != nil:
+		return err
+	}
+	if err := w.confirmSeen(call, shown(data, nil)); err != nil {
+		return err
+	}
+	return w.mustHave(ctx, p.Rel, version) // an editor can have saved the file meanwhile
 }
 
 // treeMustBeSeen is mustBeSeen for all files below a directory.
@@ -72,6 +99,9 @@ func (w *workspace) treeMustBeSeen(ctx context.Context, call *tool.Invocation, d
 				"such as %s: read them first, or if a command has generated them, remove them with a command",
 				printable(rel))
 		}
-		return err
+		if err != nil {
+			return fail(rel, err)
+		}
+		return nil
 	})
 }

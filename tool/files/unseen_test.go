@@ -121,3 +121,33 @@ func TestPreviewHasTheErrorsOfAllTools(t *testing.T) {
 		assert.EqualError(t, err, w.run([]tool.Call{c})[0].Text(), c)
 	}
 }
+
+func TestALongLineIsSeenOnlyWithItsRest(t *testing.T) {
+	start := call("read", "path", "a")
+	rest := call("read", "path", "a", "offset", 2, "column", maxLine+1)
+	for name, tt := range map[string]struct {
+		reads  []tool.Call
+		budget int
+		seen   bool
+	}{
+		"the start":     {reads: []tool.Call{start}},
+		"the rest":      {reads: []tool.Call{call("read", "path", "a", "limit", 1), rest}},
+		"both":          {reads: []tool.Call{start, rest}, seen: true},
+		"both, but cut": {reads: []tool.Call{start, rest}, budget: 2 * maxLine},
+	} {
+		for _, resumes := range []bool{false, true} {
+			w := newWorld(t, "a = one\n"+strings.Repeat("x", 4*maxLine)+"\nthree\n")
+			w.protect()
+			pipeline := tool.Pipeline{Budget: tool.Budget{Result: tt.budget}}
+			results, err := pipeline.Run(t.Context(), w.tools, tt.reads)
+			require.NoError(t, err)
+			if resumes {
+				ws := w.protect()
+				for i, result := range results {
+					ws.Restore(tt.reads[i], result)
+				}
+			}
+			assert.Equal(t, tt.seen, !w.do("remove", "path", "a").IsError, "%s, resumes %t", name, resumes)
+		}
+	}
+}
