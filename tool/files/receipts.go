@@ -21,6 +21,8 @@ type receipt struct {
 	version string
 	lines   int
 	parts   []sentText // sorted by their starts
+
+	own bool // in this session, only these tools have changed the file
 }
 
 // sentText is a part of a file without gaps. It ends before to.
@@ -120,9 +122,29 @@ func (s *receipts) add(key, version string, v readValue, read origin) {
 	r.add(v, read)
 }
 
-// addWhole notes a version that the model has written, or one that has no lines to show.
+// addWhole notes the read of a version that has no lines to show.
 func (s *receipts) addWhole(key, version string, read origin) {
 	s.add(key, version, readValue{From: 1, To: 1, Lines: 1}, read)
+}
+
+// addWritten notes a version that the tools have written. untouched says that the file was missing
+// or older than the session.
+func (s *receipts) addWritten(key, version string, untouched bool) {
+	own := untouched || s.isOwn(key)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.byKey == nil {
+		s.byKey = map[string]*receipt{}
+	}
+	s.byKey[key] = &receipt{version: version, own: own} // no lines are left to be read
+}
+
+// isOwn reports whether the last known version of a file has no changes by others.
+func (s *receipts) isOwn(key string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r := s.byKey[key]
+	return r != nil && r.own
 }
 
 // shorten notes that the result of a read was cut.

@@ -83,7 +83,7 @@ func (w *workspace) restoreWrite(call tool.Call, result tool.Result) {
 	}
 	var in struct{ Version string }
 	if call.Name == "write" {
-		w.received.addWhole(p.Key, v.Version, nil)
+		w.received.addWritten(p.Key, v.Version, v.Created)
 	} else if err := json.Unmarshal([]byte(call.Arguments), &in); err == nil {
 		w.received.edit(p.Key, w.known(in.Version, p), v.Version)
 	}

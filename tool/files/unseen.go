@@ -28,9 +28,9 @@ func (ws *Workspace) ProtectUnseen(since time.Time) { ws.w.protectedSince.Store(
 
 // ConfirmSeen adds a condition to [Workspace.ProtectUnseen], for hosts in which the result of a
 // read may not reach the model, for example because it stays in a program. Before a call destroys a
-// changed text file that has been read, confirm gets its text, and the call fails with its error.
-// Files over 64 MiB are not passed. confirm can be called concurrently, and more than once for a
-// call.
+// text file that others have changed and that has been read since, confirm gets its text, and the
+// call fails with its error. Files over 64 MiB are not passed. confirm can be called concurrently,
+// and more than once for a call.
 func ConfirmSeen(confirm func(call *tool.Invocation, text string) error) Option {
 	return func(w *workspace) { w.confirmSeen = confirm }
 }
@@ -68,7 +68,7 @@ func (w *workspace) mustBeSeen(ctx context.Context, call *tool.Invocation, p key
 	if !w.received.has(p.Key, version, originOf(call)) {
 		return errUnseen
 	}
-	if w.confirmSeen == nil {
+	if w.confirmSeen == nil || w.received.isOwn(p.Key) {
 		return nil
 	}
 	data, err := w.load(ctx, p.Rel)

@@ -128,7 +128,7 @@ func (w *workspace) apply(ctx context.Context, at place, in drafter) (v writeVal
 	if d.isEdit() && wasProtected {
 		w.received.edit(p.Key, d.known, v.Version)
 	} else {
-		w.received.addWhole(p.Key, v.Version, nil)
+		w.received.addWritten(p.Key, v.Version, !wasProtected)
 	}
 	return v, nil
 }

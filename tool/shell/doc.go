@@ -50,9 +50,8 @@
 //
 // Policy asks about git remote -v if url.insteadOf is set, because that often adds a token to URLs.
 //
-// git diff counts as a read although it can refresh the file times that the index caches.
-// That changes nothing that is staged, but a listing of .git at the same moment can show
-// index.lock.
+// git diff counts as a read although it can refresh the file times that the index caches. That
+// changes nothing that is staged, but a listing of .git at the same moment can show index.lock.
 //
 // # When an earlier call changes the files
 //

@@ -19,6 +19,7 @@ import (
 	"github.com/keywave-go/keywave/harness/internal/command"
 	"github.com/keywave-go/keywave/harness/internal/screen"
 	"github.com/keywave-go/keywave/harness/openai"
+	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/files"
 	"github.com/keywave-go/keywave/tool/keys"
@@ -59,6 +60,7 @@ type Host struct {
 	shell   *tool.Tool
 	tools   *tool.Set
 	config  harness.Config
+	log     atomic.Pointer[session.Log] // of the current Run
 
 	shown   sync.Map     // from an approved call to the hash of the text against which it was shown
 	unasked atomic.Int64 // calls that were refused because nobody could be asked
@@ -123,7 +125,7 @@ func (h *Host) readServers() error {
 }
 
 func (h *Host) makeTools() error {
-	h.files = files.NewWorkspace(h.setup.Root)
+	h.files = files.NewWorkspace(h.setup.Root, h.workspaceOptions()...)
 	all, err := h.files.Tools()
 	if err != nil {
 		return err

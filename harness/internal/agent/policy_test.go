@@ -94,7 +94,7 @@ func TestProgramsReplaceOnlyWhatTheyOrTheModelHaveRead(t *testing.T) {
 		{[]string{`await tools.shell({command: 'read -r a <a; echo "$a"'}); await ` + write}, "one"},
 		{[]string{"await Promise.all([" + read + ", " + write + "])"}, "one"},
 		{[]string{"return await " + read, "await " + write}, "one"},
-		{[]string{"await " + read + "; await " + write}, "two"},
+		{[]string{`await tools.write({path: "a", content: (await ` + read + `).text + "two"})`}, "onetwo"},
 	} {
 		h := hostWithFiles(t, Flags{Yes: true})
 		h.restore(&session.View{Turns: []*session.Turn{{Started: time.Now().Add(-time.Hour)}}})
@@ -136,4 +136,15 @@ func TestAnMCPToolWithoutClaimsNeedsApproval(t *testing.T) {
 	results, asked := runApproving(t, h, tool.Call{Name: "mail__find"}, tool.Call{Name: "mail__send"})
 	assert.False(t, results[0].IsError, results[0].Text())
 	assert.Equal(t, []int{1}, asked)
+}
+
+func TestAMoveAcrossTheBoundarySkipsOnlyWhatDependsOnIt(t *testing.T) {
+	for _, move := range []string{`{"from":"a","to":"../x"}`, `{"from":"../x","to":"a"}`} {
+		_, asked := runApproving(t, hostWithFiles(t, Flags{}),
+			tool.Call{Name: "move", Arguments: move},
+			tool.Call{Name: "remove", Arguments: `{"path":"a"}`},
+			tool.Call{Name: "remove", Arguments: `{"path":"b"}`})
+		assert.Equal(t, []int{2}, asked, move)
+		assert.FileExists(t, "a")
+	}
 }

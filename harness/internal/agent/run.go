@@ -72,6 +72,7 @@ func (h *Host) prepare(ctx context.Context, log *session.Log) error {
 	if err := h.enter(ctx, log); err != nil {
 		return err
 	}
+	h.log.Store(log)
 	log.View(h.restore)
 	if h.config.Model != nil {
 		return nil
