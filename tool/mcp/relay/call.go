@@ -73,7 +73,7 @@ func (r *relay) sendInTurn(ctx context.Context, q *request, m link.Message) {
 func (r *relay) enter(ctx context.Context, q *request, m link.Message) error {
 	c := q.call
 	if c.isRepeat {
-		return c.ticket.Claim(ctx)
+		return c.ticket.Reclaim(ctx)
 	}
 	return c.ticket.Enter(ctx, order.Hold{
 		Domain: r.domain, Arguments: c.arguments,

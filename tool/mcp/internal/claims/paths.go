@@ -16,6 +16,9 @@ import (
 // maxDirectories bounds the open directories of a server whose client keeps changing its roots.
 const maxDirectories = 128
 
+// IsOnPath reports whether a claim is on a file or a directory.
+func IsOnPath(c plan.Claim) bool { return strings.HasPrefix(c.Key, "file/") }
+
 // directories are where a server's relative paths can start. Only the server knows which of them
 // it takes, so such a path is claimed in each. They implement rules.Paths.
 type directories struct {

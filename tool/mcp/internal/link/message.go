@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -54,6 +55,9 @@ func NeedsInput(result []byte) bool {
 func IDKey(id jsontext.Value) string {
 	if id.Kind() != '"' && id.Kind() != '0' {
 		return ""
+	}
+	if len(bytes.TrimLeft(id, "0123456789")) == 0 { // the usual id has only one spelling
+		return string(id)
 	}
 	return string(Canonical(id))
 }
@@ -119,14 +123,19 @@ func Raw(object []byte, path ...string) jsontext.Value {
 
 var errNoObject = errors.New("not a JSON object")
 
+// decoders are kept, because making one takes longer than reading a short message.
+var decoders = sync.Pool{New: func() any { return new(jsontext.Decoder) }}
+
 // eachMember visits the members of an object. If a value is damaged, the last visit has its name
 // and nil.
 func eachMember(object []byte, visit func(name string, value jsontext.Value)) error {
 	if jsontext.Value(object).Kind() != '{' {
 		return errNoObject
 	}
-	decoder := jsontext.NewDecoder(bytes.NewBuffer(object), lenient) // it reads a Buffer in place
-	_, _ = decoder.ReadToken()                                       // the opening brace
+	decoder := decoders.Get().(*jsontext.Decoder)
+	defer decoders.Put(decoder)
+	decoder.Reset(bytes.NewBuffer(object), lenient) // it reads a Buffer in place
+	_, _ = decoder.ReadToken()                      // the opening brace
 	for {
 		token, err := decoder.ReadToken()
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/exec/machine"
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/mcp/internal/claims"
 )
 
 // OpenDomain returns the domain of the machine. It does not fail, because some clients start their
@@ -20,9 +21,14 @@ func OpenDomain(stateDir, scope string, warn func(problem string)) exec.Domain {
 	return domain
 }
 
-// Claim waits for the claims of the call in its domain. Enter calls it. Call it again before a call
-// is sent again after a Release.
-func (t *Ticket) Claim(ctx context.Context) error {
+// Reclaim waits for the claims of a call that has released them and is about to be sent again.
+func (t *Ticket) Reclaim(ctx context.Context) error {
+	t.latest.Store(nil) // the client can have named new roots
+	return t.claim(ctx)
+}
+
+// claim waits for the claims of the call in its domain.
+func (t *Ticket) claim(ctx context.Context) error {
 	if t.hold.Domain == nil {
 		return nil
 	}
@@ -35,6 +41,9 @@ func (t *Ticket) Claim(ctx context.Context) error {
 	for range maxAttempts {
 		if err := t.awaitLease(ctx, held); err != nil {
 			return err
+		}
+		if !slices.ContainsFunc(held.Claims, claims.IsOnPath) {
+			return nil
 		}
 		needed := fresh() // another client can have changed where a path leads
 		if covers(held, needed) {

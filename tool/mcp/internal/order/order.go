@@ -92,8 +92,8 @@ type classification struct {
 	leaves int64
 }
 
-// classify saves the work of following paths again while no call of the client has ended. Claim
-// notices what other clients have changed.
+// classify saves the work of following paths again while no call of the client has ended. The
+// method claim notices what other clients have changed.
 func (t *Ticket) classify() plan.Call {
 	leaves := t.queue.leaves.Load()
 	latest := t.latest.Load()
@@ -122,7 +122,7 @@ func (t *Ticket) Enter(ctx context.Context, hold Hold) error {
 			return err
 		}
 		// Not through the gate, which would hold the claims while the call waits for a permit.
-		if err := t.Claim(ctx); err != nil {
+		if err := t.claim(ctx); err != nil {
 			return err
 		}
 	}
