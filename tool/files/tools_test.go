@@ -170,7 +170,9 @@ func TestDocListsTheArguments(t *testing.T) {
 }
 
 func TestList(t *testing.T) {
-	ostest.NeedUnix(t, "line breaks in the names of files")
+	if !ostest.HasRawNames(t) {
+		t.Skip("this system lacks names of files that are any bytes")
+	}
 	w := newWorld(t, "b = 12345", "d/x = 1", "l -> d", "line\nbreak = ", "\xff/in = ", "empty/", "links/in -> ../d/x", "links/out -> ../../secret", "links/odd -> x/../../../secret")
 	fill(t, w.dir, "abs -> "+w.dir)
 	assert.Equal(t, ".: 8 names\nabs (link)\nb  5 bytes\nd/\nempty/\nl -> d\n\"line\\nbreak\"  0 bytes\nlinks/\n\"\\xff\"/", w.do("list").Text())

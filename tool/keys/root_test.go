@@ -74,6 +74,9 @@ func TestFollow(t *testing.T) {
 		`a\b`: `a\b`, "a/b c\n": "a/b c\n", "\xff": "\xff", "..x": "..x", "...": "...", "a~1": "a~1",
 		"./~": "~", "a/~": "a/~", "~$a.docx": "~$a.docx",
 	} {
+		if path == "\xff" && !ostest.HasRawNames(t) {
+			continue
+		}
 		p := follow(t, r, path)
 		assert.Equal(t, rel, p.Rel, path)
 		names := strings.Split(strings.TrimSuffix("file"+dir+"/"+rel, "/."), "/")
@@ -146,7 +149,9 @@ func TestRootsAgree(t *testing.T) {
 	assert.Equal(t, want, follow(t, open(t, dir+"/a"), "b/f").Key)
 	assert.Equal(t, want, follow(t, open(t, dir+"/l"), "f").Key)
 	top := open(t, "/")
-	assert.Equal(t, want, follow(t, top, dir+"/a/b/f").Key)
+	if top.ignoresCase == open(t, dir).ignoresCase { // a limit that the package doc states
+		assert.Equal(t, want, follow(t, top, dir+"/a/b/f").Key)
+	}
 	assert.Equal(t, Path{Rel: ".", Key: "file"}, follow(t, top, "/"))
 }
 

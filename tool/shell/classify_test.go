@@ -123,7 +123,7 @@ func TestReads(t *testing.T) {
 	top, err := root.Follow(".")
 	require.NoError(t, err)
 	for _, tt := range reads {
-		if runtime.GOOS == "windows" && needsUnixFiles.MatchString(tt.command) {
+		if runtime.GOOS != "linux" && needsUnixFiles.MatchString(tt.command) { // on macOS, /etc is a link
 			continue
 		}
 		a, err := analyze(root, tt.command, nil)

@@ -37,6 +37,11 @@ func NeedSymlinks(t testing.TB) {
 	}
 }
 
+// HasRawNames reports whether the name of a file can be any bytes, which macOS and Windows refuse.
+func HasRawNames(t testing.TB) bool {
+	return os.Mkdir(filepath.Join(t.TempDir(), "\xff\n"), 0o700) == nil
+}
+
 // NeedPrograms skips a test unless the programs are on the PATH.
 func NeedPrograms(t testing.TB, names ...string) {
 	t.Helper()
