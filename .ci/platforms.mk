@@ -31,12 +31,13 @@ archives:            ## the archives for Linux and Windows on amd64, unpacked an
 	$(goreleaser)
 	.ci/wine .ci/archives
 
-# The driver lists names in small letters, and after a change it can fail to find a name that it
-# lists. The two tests that notice this run in make windows, where letter case does not count either.
+# With the option permissions, the kernel caches each spelling of a name, and does not find a
+# replaced file for a while. So the tests of modes are left out, and one that lists capitals, which
+# the driver shows as small letters.
 anycase:             ## keys and the file tools on a file system that ignores letter case; needs FUSE; not part of ci
 	@command -v lowntfs-3g >/dev/null || { apt-get update && apt-get install -y --no-install-recommends ntfs-3g; }
 	@set -e; dir=$$(mktemp -d); trap 'umount "$$dir/disk"; rm -rf "$$dir"' EXIT; \
 	mkdir "$$dir/disk"; truncate -s 4G "$$dir/image"; mkntfs -q -F -f "$$dir/image" 2>/dev/null; \
-	lowntfs-3g -o ignore_case,permissions "$$dir/image" "$$dir/disk"; \
+	lowntfs-3g -o ignore_case "$$dir/image" "$$dir/disk"; \
 	$(GO) test -short -vet=off -count=1 -exec "env TMPDIR=$$dir/disk" \
-	  -skip 'TestNamesInAnyScript|TestClaimsAreEnough' ./tool/keys ./tool/files
+	  -skip 'TestWrite$$|Umask|KeepsItsOwner|AttributesAreKept|MoveKeepsTheWork|NamesInAnyScript' ./tool/keys ./tool/files
