@@ -62,7 +62,7 @@ func (r *Report) headline() string {
 	case r.Judged == 0:
 		return "The logs do not show whether conflicting calls overlapped."
 	}
-	return "No overlap of conflicting calls was found. " + scope
+	return "No overlap of calls that conflict was found. " + scope
 }
 
 func (f Finding) usesServer() bool {
