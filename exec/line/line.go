@@ -53,6 +53,7 @@ import (
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/exec/internal/nested"
+	"github.com/keywave-go/keywave/exec/internal/pace"
 	"github.com/keywave-go/keywave/plan"
 )
 
@@ -70,7 +71,7 @@ type Domain struct {
 	stop      context.CancelFunc
 	ended     chan struct{} // closed when run has returned for good
 	unload    *time.Timer   // removes it from its Set; nil: it is in none
-	pace      pace          // only run uses it
+	pace      pace.Pace     // only run uses it
 
 	mu      sync.Mutex
 	own     []*lease    // the requests of this host that have not ended, in order
@@ -406,10 +407,32 @@ func (d *Domain) pause() {
 		<-ctx.Done()
 		return
 	}
-	sleep(ctx, d.pace.delay(handovers))
+	sleep(ctx, d.pace.Delay(handovers))
 	if d.log.Wait(ctx, after) != nil {
 		sleep(ctx, d.retryDelay())
 	}
+}
+
+// handovers returns how often claims must pass between hosts before a request of this one is next.
+func (d *Domain) handovers() int {
+	const maxHandovers = 128 // more are not worth counting
+	fewest := maxHandovers
+	for _, l := range d.own {
+		if l.token != 0 {
+			continue
+		}
+		if l.queued == nil || !l.queued.Waits() {
+			return 0
+		}
+		count := 0
+		for e := l.queued.Blocker(); e.Waits() && count < fewest; e = e.Blocker() {
+			if e.Value.host != e.Blocker().Value.host {
+				count++
+			}
+		}
+		fewest = count
+	}
+	return fewest
 }
 
 // grant grants the requests of this host that need not wait any more, unless its view may be out of date.

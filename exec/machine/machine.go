@@ -12,6 +12,7 @@ import (
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/exec/internal/nested"
+	"github.com/keywave-go/keywave/exec/internal/pace"
 	"github.com/keywave-go/keywave/plan"
 )
 
@@ -60,12 +61,13 @@ type Domain struct {
 	queue     plan.Queue[*lease] // orders them among themselves
 	heartbeat *time.Timer        // runs while there are leases
 
-	contenders   []*lease    // wait only for other Domains; a look removes those that are decided
+	contenders   []*lease    // wait only for other Domains; schedule removes those that are decided
 	timer        *time.Timer // runs while there are contenders
 	nextLook     time.Time
 	pause        time.Duration
 	longestPause time.Duration // in place of maxPause, if it is longer
-	ahead        int           // how many processes were in the way at the last look
+	pace         pace.Pace
+	ahead        int // how many processes were in the way at the last look
 }
 
 // Open returns the domain. It fails if files cannot be written and locked in the state directory.

@@ -12,7 +12,6 @@ const (
 	minPause          = 200 * time.Microsecond
 	maxPause          = 50 * time.Millisecond
 	pausePerContender = 10 * time.Microsecond // a look takes time for each of them
-	pausePerCall      = 2 * time.Millisecond  // that must run first
 	pausePerProcess   = 10 * time.Millisecond // so all together look about 100 times a second
 )
 
@@ -49,10 +48,12 @@ func (d *Domain) schedule() {
 		d.timer.Stop()
 		d.timer = nil
 	}
+	d.contenders = slices.DeleteFunc(d.contenders, func(l *lease) bool { return !l.waits() })
 	if len(d.contenders) == 0 {
 		d.ahead, d.longestPause = 0, 0
 		return
 	}
+	d.pause = min(d.pause, max(d.longestPause, maxPause))
 	// The random part separates two processes that keep giving way to each other.
 	pause := d.pause - rand.N(d.pause/4)
 	d.nextLook = time.Now().Add(pause)
@@ -64,22 +65,24 @@ func (d *Domain) schedule() {
 func (d *Domain) look() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.pause = min(d.pause*5/4, max(d.longestPause, maxPause))
+	d.pause = d.pause * 5 / 4
 	d.others.round++
 	moved := slices.ContainsFunc(d.contenders, func(l *lease) bool { return !l.keepsBlocker() })
-	if moved {
+	if moved || d.ahead == 0 {
 		d.advance()
 	}
+	d.finishLook()
+}
+
+// finishLook ends the waits that are too long, and plans the next look.
+func (d *Domain) finishLook() {
 	for _, l := range d.contenders {
 		l.expire()
-	}
-	d.contenders = slices.DeleteFunc(d.contenders, func(l *lease) bool { return !l.waits() })
-	if len(d.contenders) > 0 && (moved || d.ahead == 0) {
-		d.followQueue()
 	}
 	d.schedule()
 }
 
+// advance reads the other calls, and grants the contenders that none of them blocks.
 func (d *Domain) advance() {
 	if err := d.others.refresh(); err != nil {
 		return // Blocked reports it
@@ -87,16 +90,21 @@ func (d *Domain) advance() {
 	for _, l := range d.contenders {
 		l.advance()
 	}
+	if first := slices.IndexFunc(d.contenders, (*lease).waits); first >= 0 {
+		d.followQueue(d.contenders[first])
+	}
 }
 
 // followQueue sets the pause when the queue has moved: the nearer the turn, the shorter.
-func (d *Domain) followQueue() {
+func (d *Domain) followQueue(first *lease) {
 	q := d.others.entries
-	ahead := q.processes(q.blocks(d.contenders[0].file.entry))
+	ahead := q.processes(q.blocks(first.file.entry))
 	if ahead != d.ahead {
-		d.pause = d.shortestPause() + time.Duration(max(ahead-1, 0))*pausePerCall
+		d.pause = d.shortestPause() + d.pace.Delay(max(ahead-1, 0))
 	}
 	d.ahead = ahead
+	waiting := q.processes(func(e *entry) bool { return !e.Runs })
+	d.longestPause = time.Duration(waiting) * pausePerProcess
 }
 
 // beat shows that this process is not suspended, and does what is too slow for each look.
@@ -109,9 +117,8 @@ func (d *Domain) beat() {
 	d.store.touch()
 	if len(d.contenders) > 0 {
 		d.advance()
-		waiting := d.others.entries.processes(func(e *entry) bool { return !e.Runs })
-		d.longestPause = time.Duration(waiting) * pausePerProcess
 		d.breakDeadlocks()
+		d.finishLook()
 	}
 	d.heartbeat.Reset(heartbeatInterval)
 }

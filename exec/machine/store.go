@@ -79,7 +79,7 @@ func (s *store) add(e entry) (*file, error) {
 func (s *store) create(f *file, data []byte) error {
 	for attempt := 0; ; attempt++ {
 		f.name = rand.Text() + extension
-		f.lock = flock.New(filepath.Join(s.dir, f.name), flock.SetFlag(os.O_CREATE|os.O_EXCL|os.O_RDWR))
+		f.lock = flock.New(filepath.Join(s.dir, f.name), flock.SetFlag(os.O_CREATE|os.O_EXCL|os.O_RDWR|quickOpen))
 		err := write(f.lock, data)
 		if err == nil {
 			return nil
@@ -101,7 +101,7 @@ func write(lock *flock.Flock, data []byte) error {
 	} else if !locked {
 		return fs.ErrNotExist
 	}
-	f, err := os.OpenFile(lock.Path(), os.O_WRONLY, 0)
+	f, err := os.OpenFile(lock.Path(), os.O_WRONLY|quickOpen, 0)
 	if err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func (s *store) touch() {
 
 // list returns the names in the directory.
 func (s *store) list() ([]string, error) {
-	dir, err := os.Open(s.dir)
+	dir, err := os.OpenFile(s.dir, os.O_RDONLY|quickOpen, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -149,7 +149,7 @@ func (s *store) list() ([]string, error) {
 func statLocked(path string) (os.FileInfo, error) {
 	info, err := os.Lstat(path)
 	ended := false
-	lock := flock.New(path, flock.SetFlag(os.O_RDONLY))
+	lock := flock.New(path, flock.SetFlag(os.O_RDONLY|quickOpen))
 	if err == nil && info.Mode().IsRegular() {
 		ended, err = lock.TryRLock()
 	}
@@ -167,7 +167,7 @@ func statLocked(path string) (os.FileInfo, error) {
 
 // readEntry returns the entry in a file, or nil if it is not complete.
 func readEntry(path string) (*entry, error) {
-	f, err := os.Open(path)
+	f, err := os.OpenFile(path, os.O_RDONLY|quickOpen, 0)
 	if err != nil {
 		return nil, err
 	}

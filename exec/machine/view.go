@@ -177,8 +177,9 @@ func (v *view) blocker(e *entry, choose func(queue, *entry) *entry) (*entry, err
 
 // mayConflict saves a call the comparison with each entry if none of them comes near its keys.
 func (v *view) mayConflict(e *entry) bool {
-	if len(v.entries) == 0 {
-		return false
+	const fewEntries = 16 // comparing with these is quicker than the index
+	if len(v.entries) <= fewEntries {
+		return true
 	}
 	trial := v.index.Add(e.widest(), struct{}{})
 	defer v.index.Remove(trial)

@@ -109,6 +109,28 @@ func TestSuspendedWaiterHoldsUpNobody(t *testing.T) {
 	})
 }
 
+func TestLongQueueOfProcessesKeepsItsOrderAndPace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const processes, body = 24, 50 * time.Millisecond
+		dir := t.TempDir()
+		var leases []exec.Lease
+		for i := range processes {
+			leases = append(leases, enqueue(t, open(t, dir, as(fmt.Sprint(i))), plan.Writes("a")))
+		}
+		assert.False(t, waits(enqueue(t, open(t, dir), plan.Writes("b"))))
+		began := time.Now()
+		for i, l := range leases {
+			require.NoError(t, l.Wait(t.Context()))
+			time.Sleep(body)
+			if i < processes-1 {
+				assert.True(t, waits(leases[i+1]) && waits(leases[processes-1]))
+			}
+			l.Release()
+		}
+		assert.Less(t, time.Since(began), processes*body*5/4)
+	})
+}
+
 func TestMaxWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const limit = 2 * time.Second

@@ -1,0 +1,5 @@
+//go:build !unix
+
+package machine
+
+const quickOpen = 0
