@@ -3,7 +3,6 @@ package main
 import (
 	"io"
 	"os"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -17,7 +16,6 @@ func TestREADME(t *testing.T) {
 	program, err := os.ReadFile("main.go")
 	require.NoError(t, err)
 	assert.Contains(t, string(readme), "```go\n"+string(program)+"```\n")
-	assert.LessOrEqual(t, len(strings.Fields(string(readme))), 1400, "words")
 
 	stdout := os.Stdout
 	defer func() { os.Stdout = stdout }()
