@@ -39,7 +39,8 @@
 //
 // When a call waits for another process, its [exec.Block] names the call that runs there, even if
 // other waiting calls are in between. It has the tool, the argument "command" or "path", and the
-// directory. [Domain.Calls] lists all calls, and [MaxWait] limits the wait.
+// directory. [Domain.Calls] lists all calls, and [MaxWait] limits the wait. The Block can be out
+// of date by 30 ms for each process that waits.
 //
 // If a process ends, however it does, waiting calls get its claims in about 50 ms at most. If more
 // than five processes wait, that time is 10 ms for each of them.

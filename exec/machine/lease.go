@@ -25,6 +25,9 @@ type lease struct {
 
 	contends time.Time // since when
 	blocker  *entry    // of another Domain, as of the last look
+
+	block     exec.Block // the last answer of Blocked
+	explained time.Time  // when it was found
 }
 
 func byPlace(a, b *lease) int { return compare(a.file.entry, b.file.entry) }
@@ -146,7 +149,12 @@ func (l *lease) Blocked() (exec.Block, bool) {
 	if l.granted {
 		return exec.Block{}, false
 	}
-	return l.explain(), true
+	// In a long queue, each new answer costs a listing, and an event in the log of each agent.
+	isRecent := time.Since(l.explained) < 3*l.domain.longestPause
+	if l.block.Process == 0 || !isRecent {
+		l.block, l.explained = l.explain(), time.Now()
+	}
+	return l.block, true
 }
 
 func (l *lease) Release() {
