@@ -10,7 +10,7 @@
 //	})
 //
 // Like an errgroup, [Run] stops at the first error. For the tool calls of a model use package tool,
-// where one error does not cost the other calls their results. It takes the same options.
+// where the other calls go on after an error. It takes the same options.
 //
 // # Several sessions
 //
@@ -26,10 +26,13 @@
 //
 // # Sub-agents
 //
-// The function of a call, its body, can make calls itself with its context. These may use only
-// what the outer call has claimed, and [StrictNesting] also enforces that for calls that declare
-// nothing. For a sub-agent, set [plan.Call.MakesCalls]: the outer call then holds no claims, and
-// the inner calls take their own. Work that goes on after its call has returned needs [Detach].
+// The function that runs a call is its body. A body can make inner calls by passing its context to
+// Run. They may use only what the outer call has claimed. A domain checks their claims, but trusts
+// an inner call that declares nothing. [StrictNesting] refuses such a call, and checks the others
+// even without a domain.
+//
+// For a sub-agent, set [plan.Call.MakesCalls]: the outer call then holds no claims, and the inner
+// calls take their own. Work that goes on after its call has returned needs [Detach].
 //
 // # Claims that depend on earlier calls
 //
@@ -41,8 +44,8 @@
 //  1. Claim what you have looked at: the link as well as its target.
 //  2. If a call that is not exclusive can redirect the look-up, claim every possible target.
 //
-// The simplest way to keep both is to make such calls exclusive: one that makes a link, moves an
-// order to another customer, or replaces tools.
+// The simplest way to keep the second rule is to make every call exclusive that can redirect a
+// look-up, such as one that makes a link, moves an order to another customer, or replaces tools.
 //
 // # Lanes and gates
 //
@@ -51,11 +54,11 @@
 //
 //	Submit → Classify → admission → Prepare → Approve → claims, permits → Run → Settled → Commit
 //
-// Bodies return in any order, and results are committed in the order of the calls. When a body
-// returns, its outcome is recorded and everything that can be committed is committed, before the
-// next body starts. So a result can change how later calls are classified and prepared. If such a
-// step takes over 100 ms, the calls that are ready to start give up their claims and permits, so
-// that other lanes do not wait for it. They queue again afterwards.
+// Bodies return in any order, but results are committed in the order of the calls. When a body
+// returns, the lane first records its outcome and commits the results whose turn has come. Only
+// then does it start the next body, so a result can change how later calls are classified and
+// prepared. If that takes over 100 ms, the calls that are ready to start give up their claims and
+// permits, so that other lanes need not wait. They queue again afterwards.
 //
 // A [Gate] keeps the same order where other code starts the calls, such as an agent framework.
 package exec

@@ -79,8 +79,11 @@ func Example_serviceWithItsOwnLoop() {
 	}
 	pipeline := &tool.Pipeline{
 		Session: func(ctx context.Context) *tool.Session { return userOf(ctx).session },
-		Policy: func(context.Context, *tool.Invocation) (tool.Verdict, error) {
-			return tool.Verdict{Action: tool.Ask}, nil
+		Policy: func(_ context.Context, c *tool.Invocation) (tool.Verdict, error) {
+			if c.Call.Name == "refund" {
+				return tool.Verdict{Action: tool.Ask}, nil
+			}
+			return tool.Verdict{Action: tool.Allow}, nil
 		},
 		Approve: func(context.Context, tool.Question) (tool.Answer, error) {
 			return tool.Answer{}, tool.ErrPending

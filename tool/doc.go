@@ -41,7 +41,7 @@
 //
 // # In a body
 //
-// A body that takes long can say how far it has got, with [Report]. It can also make calls itself:
+// A body that takes long can report its progress with [Report]. It can also make calls itself:
 // [Run] with the context of the body sends them through the same pipeline.
 //
 // # Limits
@@ -49,5 +49,5 @@
 // [ParseCalls] reads responses of up to 64 MiB with up to 100,000 calls. The arguments of a call
 // can have 32 MiB, and a million names and values. A call with more is refused as invalid.
 //
-// All waits are those of packages time and context, so tests can use testing/synctest.
+// Tests can use testing/synctest, because all timeouts come from packages time and context.
 package tool
