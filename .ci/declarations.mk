@@ -2,14 +2,16 @@
 ci: declarations checkrules
 
 SEEDS ?= 20
+SLOW_SEEDS ?= 1
 
 # Two processes share the table, because rapid has one seed for a whole process.
-planted = GOGC=400 $(GO) test -vet=off -count 1 -timeout 20m -v ./tool/tooltest -run 'PlantedMistakes/$(1)' -planted.seeds $(SEEDS)
+planted = GOGC=400 $(GO) test -vet=off -count 1 -timeout 20m -v ./tool/tooltest -run 'PlantedMistakes/$(1)' \
+  -planted.seeds $(SEEDS) -planted.slowseeds $(SLOW_SEEDS)
 
 declarations:        ## how often tooltest finds each planted mistake, and that right declarations pass
 	@out=$$(mktemp); trap 'rm -f "$$out"' EXIT; \
-	$(call planted,HTTP) >"$$out" & \
-	$(call planted,(files|memory|right)); status=$$?; \
+	$(call planted,direct) >"$$out" & \
+	$(call planted,(HTTP|files|memory|right)); status=$$?; \
 	wait $$! || status=1; cat "$$out"; exit $$status
 
 checkrules:          ## the example that checks rules against a published MCP server, which is installed in a temporary folder

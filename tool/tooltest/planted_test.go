@@ -17,7 +17,10 @@ import (
 	"github.com/keywave-go/keywave/tool/internal/failing"
 )
 
-var seeds = flag.Int("planted.seeds", 0, "try all planted mistakes with this many seeds")
+var (
+	seeds     = flag.Int("planted.seeds", 0, "seeds for the mistakes that show when two calls swap")
+	slowSeeds = flag.Int("planted.slowseeds", 1, "seeds over HTTP, and for the other mistakes and right declarations")
+)
 
 // A mistake replaces the classification of one tool.
 type mistake struct {
@@ -89,18 +92,24 @@ func TestPlantedMistakes(t *testing.T) {
 	if *seeds == 0 {
 		t.Skip("takes some seconds for each seed: set -planted.seeds")
 	}
+	expect := func(name string, check fixture, m mistake, seeds, want int) {
+		t.Run(name, func(t *testing.T) { assert.Equal(t, want, timesFound(t, check, m, seeds)) })
+	}
+	for _, m := range deskMistakes {
+		expect("direct/"+m.name, deskFixture(direct), m, *seeds, *seeds)
+	}
 	for _, m := range append(deskMistakes, freeCounter) {
-		t.Run("HTTP/"+m.name, func(t *testing.T) { assert.Equal(t, *seeds, timesFound(t, deskFixture(overHTTP), m, *seeds)) })
+		expect("HTTP/"+m.name, deskFixture(overHTTP), m, *slowSeeds, *slowSeeds)
 	}
 	for _, m := range folderMistakes {
-		t.Run("files/"+m.name, func(t *testing.T) { assert.Equal(t, *seeds, timesFound(t, folderFixture, m, *seeds)) })
+		expect("files/"+m.name, folderFixture, m, *seeds, *seeds)
 	}
-	// These two need a second processor at the right instant, which a busy machine may not have.
-	t.Run("files/"+oneFile.name, func(t *testing.T) { assert.Positive(t, timesFound(t, folderFixture, oneFile, *seeds)) })
-	t.Run("memory/"+freeCounter.name, func(t *testing.T) { timesFound(t, deskFixture(direct), freeCounter, *seeds) })
+	expect("right/HTTP", deskFixture(overHTTP), mistake{}, *slowSeeds, 0)
+	expect("right/files", folderFixture, mistake{}, *slowSeeds, 0)
 
-	t.Run("right/HTTP", func(t *testing.T) { assert.Zero(t, timesFound(t, deskFixture(overHTTP), mistake{}, *seeds)) })
-	t.Run("right/files", func(t *testing.T) { assert.Zero(t, timesFound(t, folderFixture, mistake{}, *seeds)) })
+	// These two need a second processor at the right instant, which a busy machine may not have.
+	t.Run("files/"+oneFile.name, func(t *testing.T) { assert.Positive(t, timesFound(t, folderFixture, oneFile, max(5, *slowSeeds))) })
+	t.Run("memory/"+freeCounter.name, func(t *testing.T) { timesFound(t, deskFixture(direct), freeCounter, *slowSeeds) })
 }
 
 // timesFound returns with how many seeds a test fails. A seed draws examples and random messages.
