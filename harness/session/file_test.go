@@ -155,7 +155,7 @@ func TestFollowAFileThatGrows(t *testing.T) {
 // For example by git clean. What comes later would be lost.
 func TestALogWhoseFileIsRemoved(t *testing.T) {
 	if runtime.GOOS == "windows" {
-		t.Skip("a file that is open cannot be removed there")
+		t.Skip("this system lacks removing an open file")
 	}
 	path := filepath.Join(t.TempDir(), "log")
 	l, err := session.Open(path)

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/ostest"
 )
 
 // protect restarts the tools in a session that has begun before any of the files was written.
@@ -118,7 +119,8 @@ func TestPreviewHasTheErrorsOfAllTools(t *testing.T) {
 		call("remove", "path", "d"), call("remove", "path", "."), call("write", "path", "a", "content", ""),
 	} {
 		_, err := ws.Preview(t.Context(), &tool.Invocation{Call: c, Arguments: json.RawMessage(c.Arguments)})
-		assert.EqualError(t, err, w.run([]tool.Call{c})[0].Text(), c)
+		require.Error(t, err, c)
+		assert.Equal(t, w.run([]tool.Call{c})[0].Text(), ostest.InUnixWords(err.Error()), c)
 	}
 }
 

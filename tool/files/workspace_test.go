@@ -31,7 +31,9 @@ func TestRestore(t *testing.T) {
 		call("remove", "path", "removed"), call("read", "path", "missing"), call("read", "path", "same"),
 		call("grep", "pattern", "1", "path", "unseen"), call("edit", "path", "unseen", "old", "9", "new", "2"),
 	}
-	results, ws := w.run(calls), w.restart()
+	results, err := tool.Run(t.Context(), w.tools, calls) // with the error texts of this system
+	require.NoError(t, err)
+	ws := w.restart()
 	changed := []string{"read", "edited", "written", "e/a", "d/a", "removed", "missing"}
 	for _, name := range append(changed, "unseen") {
 		fill(t, w.dir, name+" = mine")

@@ -24,7 +24,8 @@ func project(t *testing.T, files ...string) (dir, first string) {
 	for i := 0; i < len(files); i += 2 {
 		file := filepath.Join(dir, files[i])
 		require.NoError(t, os.MkdirAll(filepath.Dir(file), 0o700))
-		text := strings.NewReplacer(`"DIR"`, strconv.Quote(dir), "DIR", dir).Replace(files[i+1])
+		text := strings.NewReplacer(`"DIR":`, strconv.Quote(filepath.ToSlash(dir))+":",
+			`"DIR"`, strconv.Quote(dir), "DIR", dir).Replace(files[i+1])
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
 	return dir, filepath.Join(dir, files[0])

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/internal/links"
 	"github.com/keywave-go/keywave/tool/rules"
 )
 
@@ -50,7 +51,7 @@ func (s *Server) identify() {
 	var owner []string
 	switch s.config.Scope {
 	case Directory:
-		dir, _ := filepath.EvalSymlinks(s.config.Dir)
+		dir, _ := links.Resolve(s.config.Dir)
 		owner = []string{dir}
 		s.keyPrefix = "directory/" + digest(owner) + "/"
 	case Client:
