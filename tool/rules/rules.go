@@ -84,12 +84,18 @@ func (r Rules) Find(tool string) (Rule, bool) {
 	if rule, ok := r[tool]; ok {
 		return rule, true
 	}
-	for n := len(tool); n >= 0; n-- {
-		if rule, ok := r[tool[:n]+"*"]; ok {
-			return rule, true
+	// To try each prefix of the name would take quadratic time, and a client chooses its length.
+	longest := ""
+	for pattern := range r {
+		prefix, isPattern := strings.CutSuffix(pattern, "*")
+		if isPattern && len(pattern) > len(longest) && strings.HasPrefix(tool, prefix) {
+			longest = pattern
 		}
 	}
-	return Rule{}, false
+	if longest == "" {
+		return Rule{}, false
+	}
+	return r[longest], true
 }
 
 func (r Rule) classify(raw json.RawMessage, paths Paths) (plan.Call, error) {
