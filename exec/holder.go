@@ -87,20 +87,6 @@ func (h *holder) awaitLease(ctx context.Context, report func(Wait)) error {
 	return h.lease.Wait(ctx)
 }
 
-// tryLease waits for the lease only until the domain names a call that is in the way. A domain on a
-// server needs a moment for that.
-func (h *holder) tryLease(ctx context.Context, by Block) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	giveUpIfBlocked := func(w Wait) {
-		if w.Block != (Block{}) {
-			cancel(ErrBusy)
-		}
-	}
-	giveUpIfBlocked(Wait{Block: by})
-	return h.awaitLease(ctx, giveUpIfBlocked)
-}
-
 // reportBlocks reports what the lease waits for. A domain on a server learns that only after a
 // moment, and among processes the call that is in the way can change.
 func (h *holder) reportBlocks(done <-chan struct{}, report func(Wait)) {

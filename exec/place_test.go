@@ -29,13 +29,13 @@ func TestHoldKeepsOnlyThePlace(t *testing.T) {
 		first.Hold()
 
 		other, _ := writersInOneGate(t, "a", opts...)
-		_, err = other.TryEnter(t.Context())
+		_, err = other.EnterYielding(t.Context(), 0)
 		require.NoError(t, err)
 		other.Leave()
 
 		start := time.Now()
 		time.AfterFunc(time.Hour, first.Skip)
-		_, err = second.TryEnter(t.Context())
+		_, err = second.EnterYielding(t.Context(), 0)
 		require.NoError(t, err)
 		require.Equal(t, time.Hour, time.Since(start))
 		second.Leave()
@@ -62,7 +62,7 @@ func (l slowToTellLease) Blocked() (exec.Block, bool) {
 	return l.Lease.Blocked()
 }
 
-func TestTryEnterLeavesInsteadOfQueueing(t *testing.T) {
+func TestYieldingCallLeavesAtItsLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for name, option := range map[string]exec.Option{
 			"claims":             exec.In(exec.NewDomain()),
@@ -70,15 +70,15 @@ func TestTryEnterLeavesInsteadOfQueueing(t *testing.T) {
 			"permit":             exec.Shared(semaphore.NewWeighted(1)),
 		} {
 			holder, _ := writersInOneGate(t, "a", option)
-			_, err := holder.TryEnter(t.Context())
+			_, err := holder.EnterYielding(t.Context(), 0)
 			require.NoError(t, err, name)
 
 			first, second := writersInOneGate(t, "a", option)
-			_, err = first.TryEnter(t.Context())
+			_, err = first.EnterYielding(t.Context(), 0)
 			require.ErrorIs(t, err, exec.ErrBusy, name)
 
 			holder.Leave()
-			_, err = second.TryEnter(t.Context())
+			_, err = second.EnterYielding(t.Context(), 0)
 			require.NoError(t, err, "%s: the first call has left nothing behind", name)
 			second.Leave()
 		}

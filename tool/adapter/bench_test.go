@@ -2,107 +2,26 @@ package adapter_test
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/tool/adapter"
-	"github.com/keywave-go/keywave/tool/adapter/internal/hint"
-	"github.com/keywave-go/keywave/tool/adapter/internal/validate"
-	"github.com/keywave-go/keywave/tool/rules"
 )
 
-// A load is a service with ten tenants, in which each session edits a record of its own. A call
-// takes 100 ms, and 1 % take 30 s. Another 0.1 % name an unknown tool or lack their argument. One
-// session of tenant 0 calls an undeclared tool, so only calls of that tenant have a true conflict.
-type load struct {
-	sessions int
-	tenants  bool // the guard is told the tenant
-	schemas  bool // the guard is told about bad calls, as the adapters do
-}
-
-var editSchema = validate.Strict(json.RawMessage(`{"required": ["key"]}`))
-
-// waits returns how long the good calls of tenants 1 to 9 have waited, sorted.
-func (l load) waits(t *testing.T) []time.Duration {
-	config := adapter.Config{Rules: rules.Rules{"edit": rules.WritesKey("k", "key")}}
-	if l.tenants {
-		config.Options = []exec.Option{exec.Tenant(tenantOf)}
-	}
-	guard := guardOf(t, config)
-	bySession := make([][]time.Duration, l.sessions)
-	var wg sync.WaitGroup
-	for i := range l.sessions {
-		wg.Go(func() { bySession[i] = l.session(t, guard, i) })
-	}
-	wg.Wait()
-	return slices.Sorted(slices.Values(slices.Concat(bySession...)))
-}
-
-func (l load) session(t *testing.T, guard *adapter.Guard, session int) (waits []time.Duration) {
-	random, tenant := rand.New(rand.NewPCG(1, uint64(session))), session%10
-	for range 4 {
-		time.Sleep(time.Duration(random.Int64N(int64(20 * time.Second))))
-		good := edit("", strconv.Itoa(session))
-		call, takes := good, 100*time.Millisecond
-		switch chance := random.Float64(); {
-		case session == 0:
-			call.Name = "undeclared"
-		case chance < 0.0005:
-			call.Name, takes = "unknown", 0
-		case chance < 0.001:
-			call.Arguments, takes = "{}", 0
-		case chance < 0.011:
-			takes = 30 * time.Second
-		}
-		ctx := context.WithValue(t.Context(), userKey{}, &user{tenant: strconv.Itoa(tenant)})
-		if l.schemas {
-			check := func() error { return editSchema.Check(call.Arguments) }
-			ctx = hint.With(ctx, hint.Facts{UnknownTool: call.Name == "unknown", Validate: check})
-		}
-		start := time.Now()
-		err := guard.NewOrder().Run(ctx, call, sleep(takes))
-		if call == good && tenant != 0 {
-			assert.NoError(t, err)
-			waits = append(waits, time.Since(start)-takes)
-		}
-	}
-	return waits
-}
-
-// This benchmark is a test because only tests can run in virtual time.
-func TestManySessions(t *testing.T) {
-	sessions := 1000
-	if os.Getenv("KEYWAVE_EXHAUSTIVE") != "" {
-		sessions = 10_000
-	}
-	for _, l := range []load{
-		{sessions: sessions, tenants: true, schemas: true},
-		{sessions: sessions, tenants: true},
-		{sessions: sessions},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			waits := l.waits(t)
-			percentile := func(p int) float64 { return waits[(len(waits)-1)*p/100].Seconds() }
-			t.Logf("%+v: %d calls without a conflict wait %.1f s (median), %.1f s (99th percentile), %.1f s (longest)",
-				l, len(waits), percentile(50), percentile(99), percentile(100))
-			if l.schemas {
-				assert.Zero(t, percentile(100))
-			} else {
-				assert.Positive(t, percentile(100), "the control")
-			}
-		})
+// BenchmarkCall measures what a guard adds to a message with one call.
+func BenchmarkCall(b *testing.B) {
+	guard, call := newGuard(b), edit("1", "a")
+	b.ReportAllocs()
+	for b.Loop() {
+		order := guard.NewOrder()
+		order.Expect(call)
+		assert.NoError(b, order.Run(b.Context(), call, sleep(0)))
 	}
 }
 

@@ -27,7 +27,7 @@ type Func func(arguments json.RawMessage) (plan.Call, error)
 type ContextFunc func(ctx context.Context, arguments json.RawMessage) (plan.Call, error)
 
 // Typed returns a [Func] that decodes the arguments for f. A call whose arguments cannot be decoded
-// runs alone if it can do so without waiting for another session. Otherwise it is not run.
+// runs alone, and counts as a bad call: see RefuseBadCalls in [Config].
 func Typed[In any](f func(In) (plan.Call, error)) Func {
 	typed := TypedContext(func(_ context.Context, in In) (plan.Call, error) { return f(in) })
 	return func(arguments json.RawMessage) (plan.Call, error) {
@@ -141,4 +141,28 @@ func (g *Guard) classifyForGate(ctx context.Context, c Call) (plan.Call, error) 
 		return class, &hint.Refusal{Tool: c.Name, Reason: err}
 	}
 	return class, nil
+}
+
+// A classification is the result of [Guard.ClassifyContext] for a call.
+type classification struct {
+	call  Call
+	class plan.Call
+	err   error
+}
+
+// classify classifies the call anew, and remembers the result.
+func (p *place) classify(ctx context.Context) *classification {
+	result := &classification{call: *p.call.Load()}
+	result.class, result.err = p.order.guard.ClassifyContext(ctx, result.call)
+	p.classified.Store(result)
+	return result
+}
+
+// lastClassification classifies the call only if that has not been done with its present arguments.
+func (p *place) lastClassification(ctx context.Context) *classification {
+	last := p.classified.Load()
+	if last != nil && last.call == *p.call.Load() {
+		return last
+	}
+	return p.classify(ctx)
 }

@@ -44,9 +44,10 @@ func ExampleConfig_service() {
 			"edit": rules.WritesPath("file"),
 			"task": {MakesCalls: true}, // runs a sub-agent
 		},
-		RootContext: rootOf,
-		Limits:      []adapter.Limit{{Max: 10, Tools: []string{"task"}}},
-		Options:     []exec.Option{exec.Tenant(tenantOf), exec.StrictNesting()},
+		RootContext:    rootOf,
+		Limits:         []adapter.Limit{{Max: 10, Tools: []string{"task"}}},
+		RefuseBadCalls: true,
+		Options:        []exec.Option{exec.Tenant(tenantOf), exec.StrictNesting()},
 	})
 	if err != nil {
 		log.Fatal(err)

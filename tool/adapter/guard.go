@@ -52,6 +52,12 @@ type Config struct {
 
 	Limits []Limit
 
+	// RefuseBadCalls makes a call of an unknown tool, or with invalid arguments, fail instead of
+	// waiting for another session or a Limit. Set it in a service, unless such calls can succeed,
+	// for example because middleware behind the guard repairs them. Without it, they let other
+	// sessions go first, as described at [exec.Place.EnterYielding].
+	RefuseBadCalls bool
+
 	// Observer follows each call. Package tool/kwotel has one for OpenTelemetry.
 	Observer Observer
 
@@ -156,6 +162,11 @@ func (c *Config) rule(tool string) rules.Rule {
 // needsContext reports whether the calls of a tool can be classified only with their context.
 func (c *Config) needsContext(tool string) bool {
 	return c.ContextFuncs[tool] != nil || c.RootContext != nil && usesPaths(c.rule(tool))
+}
+
+// hasFixedClaims reports whether the claims of a tool's calls depend on nothing but the arguments.
+func (c *Config) hasFixedClaims(tool string) bool {
+	return !c.hasFunc(tool) && !usesPaths(c.rule(tool))
 }
 
 func usesPaths(r rules.Rule) bool {

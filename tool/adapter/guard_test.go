@@ -90,7 +90,9 @@ func TestDoubtfulCallFailsOnlyInsteadOfWaiting(t *testing.T) {
 		"invalid and exclusive":    {adapter.Call{Name: "hidden"}, hint.Facts{Validate: invalid}, true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			guard, ctx := guardOf(t, config), hint.With(t.Context(), tt.facts)
+			refusing := config
+			refusing.RefuseBadCalls = true
+			guard, ctx := guardOf(t, refusing), hint.With(t.Context(), tt.facts)
 			order := guard.NewOrder()
 			order.Expect(edit("first", "a"), tt.call)
 			go order.Run(t.Context(), edit("first", "a"), second)
@@ -100,6 +102,10 @@ func TestDoubtfulCallFailsOnlyInsteadOfWaiting(t *testing.T) {
 			err := guard.NewOrder().Run(ctx, tt.call, second)
 			assert.Equal(t, tt.refused, hint.IsRefusal(err), name)
 			assert.Equal(t, tt.refused, err != nil, name)
+
+			guard = guardOf(t, config)
+			occupy(t, guard, edit("", "a"), time.Minute)
+			assert.NoError(t, guard.NewOrder().Run(ctx, tt.call, second), "%s runs by default", name)
 		})
 	}
 }
@@ -261,5 +267,53 @@ func TestServerDoesNotWaitForeverForItsSender(t *testing.T) {
 			assert.Equal(t, tt.fails, err != nil, "%s: %v", name, err)
 			time.Sleep(time.Hour)
 		})
+	}
+}
+
+func TestServerWaitsForAnEqualCallThatHasLongBeenRunning(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		guard := newGuard(t)
+		occupy(t, guard, edit("", "a"), time.Minute)
+		time.Sleep(3 * time.Second)
+		ctx := hint.With(t.Context(), hint.Facts{FromClient: true})
+		assert.NoError(t, guard.NewOrder().Run(ctx, edit("", "a"), second))
+	})
+}
+
+func TestDoubtfulCallDoesNotWaitForeverForItsSender(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		guard, hidden := newGuard(t), adapter.Call{Name: "hidden"}
+		occupy(t, guard, hidden, time.Minute)
+		ctx := hint.With(t.Context(), hint.Facts{FromClient: true, UnknownTool: true})
+		assert.ErrorContains(t, guard.NewOrder().Run(ctx, hidden, second), "a guard of its own")
+	})
+}
+
+func TestRepairedArgumentsAreClassifiedAgain(t *testing.T) {
+	order := newGuard(t).NewOrder()
+	order.Expect(edit("1", "a"))
+	writeB := func(ctx context.Context) error { return exec.CheckClaims(ctx, plan.Writes("k/b")) }
+	assert.NoError(t, order.Run(t.Context(), edit("1", "b"), writeB))
+}
+
+// A link is a directory in which every path leads to one file, which can change.
+type link struct{ target string }
+
+func (l *link) Reads(...string) (plan.Call, error)  { return plan.Reads(l.target), nil }
+func (l *link) Writes(...string) (plan.Call, error) { return plan.Writes(l.target), nil }
+
+func TestPathsAndFuncsAreClassifiedAgain(t *testing.T) {
+	root := new(link)
+	follow := func(json.RawMessage) (plan.Call, error) { return root.Writes() }
+	writeNew := func(ctx context.Context) error { return exec.CheckClaims(ctx, plan.Writes("new")) }
+	for _, config := range []adapter.Config{
+		{Rules: rules.Rules{"edit": rules.WritesPath("key")}, Root: root},
+		{Funcs: map[string]adapter.Func{"edit": follow}},
+	} {
+		order := guardOf(t, config).NewOrder()
+		root.target = "old"
+		order.Expect(edit("1", "a"))
+		root.target = "new"
+		assert.NoError(t, order.Run(t.Context(), edit("1", "a"), writeNew))
 	}
 }

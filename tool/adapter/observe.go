@@ -30,6 +30,12 @@ func (o *Order) watch(ctx context.Context, c Call, index int) (context.Context, 
 	return ctx, func(err error) { report(Event{Step: exec.Settled, Err: err}) }
 }
 
+func (o *Order) unwatch(index int) {
+	if o.guard.config.Observer != nil { // even Delete allocates in a new sync.Map
+		o.watched.Delete(index)
+	}
+}
+
 func (o *Order) observe(e exec.Event) {
 	if report, ok := o.watched.Load(e.Call); ok && (e.Step == exec.Waiting || e.Step == exec.Started) {
 		report.(func(Event))(Event{Step: e.Step, Wait: e.Wait})

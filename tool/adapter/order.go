@@ -43,9 +43,10 @@ type Order struct {
 
 type place struct {
 	*exec.Place
-	order    *Order               // whose gate has the place
-	call     atomic.Pointer[Call] // the gate can classify it while the arguments are replaced
-	sharedID bool
+	order      *Order                         // whose gate has the place
+	call       atomic.Pointer[Call]           // the gate can classify it while the arguments are replaced
+	classified atomic.Pointer[classification] // the last one, or nil
+	sharedID   bool
 }
 
 // NewOrder returns an Order without calls.
@@ -92,10 +93,11 @@ func (o *Order) reserve(c Call) *place {
 		})
 		return p
 	}
-	p.Place = p.order.gate.Reserve(c.Name, func() plan.Call {
-		class, _ := g.Classify(*p.call.Load())
-		return class
-	})
+	classify := p.classify
+	if g.config.hasFixedClaims(c.Name) {
+		classify = p.lastClassification // the gate asks three times or more
+	}
+	p.Place = p.order.gate.Reserve(c.Name, func() plan.Call { return classify(context.Background()).class })
 	return p
 }
 
@@ -159,17 +161,13 @@ func (o *Order) Enter(ctx context.Context, c Call) (_ context.Context, leave fun
 	c.Name = p.call.Load().Name // the hook around the tool may show an alias
 	p.call.Store(&c)
 	ctx, end := p.order.watch(ctx, c, p.Index())
-	defer p.order.watched.Delete(p.Index())
+	defer p.order.unwatch(p.Index())
 
 	release := func() {}
-	doubt := o.guard.doubt(ctx, c, facts)
-	switch {
-	case doubt != nil:
-		ctx, err = p.enterInDoubt(ctx, doubt)
-	case facts.FromClient:
-		ctx, release, err = p.enterFromClient(ctx)
-	default:
-		ctx, err = p.Enter(ctx)
+	if facts.FromClient {
+		ctx, release, err = p.enterFromClient(ctx, facts)
+	} else {
+		ctx, err = p.enter(ctx, facts)
 	}
 	if err != nil {
 		release()

@@ -6,10 +6,18 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/keywave-go/keywave/tool/adapter/internal/hint"
 )
 
-// selfCallTimeout is how long a server's call may wait while the same call of an agent runs.
-const selfCallTimeout = 10 * time.Second
+const (
+	// selfCallTimeout is how long a server's call may wait while the same call of an agent runs.
+	selfCallTimeout = 10 * time.Second
+
+	// maxForwardingTime is how soon an agent's call reaches a server in its own process. An equal
+	// call that arrives later is taken for that of another client.
+	maxForwardingTime = 2 * time.Second
+)
 
 // agentCalls are the running calls of a Guard that no MCP server has received.
 //
@@ -17,14 +25,17 @@ const selfCallTimeout = 10 * time.Second
 // agent holds until the server answers. No context crosses the connection, so only name and
 // arguments show that this is one call. That is enough for an error, but not to let the call pass:
 // another client can have made an equal call.
-type agentCalls struct{ running sync.Map } // the keys are *Call
+type agentCalls struct{ running sync.Map } // from a *Call to the time.Time of its start
 
-func (a *agentCalls) add(c *Call)    { a.running.Store(c, nil) }
+func (a *agentCalls) add(c *Call)    { a.running.Store(c, time.Now()) }
 func (a *agentCalls) remove(c *Call) { a.running.Delete(c) }
 
 // sendersOf returns the calls that may have sent c. Agents often prefix the names of MCP tools.
 func (a *agentCalls) sendersOf(c Call) (senders []*Call) {
-	for key := range a.running.Range {
+	for key, started := range a.running.Range {
+		if time.Since(started.(time.Time)) > maxForwardingTime {
+			continue
+		}
 		running := key.(*Call)
 		if strings.HasSuffix(running.Name, c.Name) && sameArguments(running.Arguments, c.Arguments) {
 			senders = append(senders, running)
@@ -33,13 +44,13 @@ func (a *agentCalls) sendersOf(c Call) (senders []*Call) {
 	return senders
 }
 
-// enterFromClient is Enter for a call that a server has received. It fails if the call seems to wait
+// enterFromClient is enter for a call that a server has received. It fails if the call seems to wait
 // for its own sender. Call release when the call has ended, also after an error.
-func (p *place) enterFromClient(ctx context.Context) (body context.Context, release func(), err error) {
+func (p *place) enterFromClient(ctx context.Context, facts hint.Facts) (body context.Context, release func(), err error) {
 	agents := &p.order.guard.agents
 	senders := agents.sendersOf(*p.call.Load())
 	if len(senders) == 0 {
-		body, err = p.Enter(ctx)
+		body, err = p.enter(ctx, facts)
 		return body, func() {}, err
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -53,6 +64,6 @@ func (p *place) enterFromClient(ctx context.Context) (body context.Context, rele
 		}
 	})
 	defer timer.Stop()
-	body, err = p.Enter(ctx)
+	body, err = p.enter(ctx, facts)
 	return body, func() { cancel(nil) }, err
 }

@@ -11,9 +11,9 @@
 // streaming tool runs until its stream ends; the adapter reads all of it, even if the host does
 // not.
 //
-// UnknownToolsHandler is guarded too, but does not run in the model's order. If it would have to wait
-// for another session, the model is told instead that there is no such tool. So if the handler runs
-// real tools, declare them by their exact names.
+// UnknownToolsHandler is guarded too, but does not run in the model's order, and lets other sessions
+// go first. With RefuseBadCalls in [adapter.Config], it does not wait for them: the model is told
+// that there is no such tool. So if the handler runs real tools, declare them by their exact names.
 //
 // The adapter knows the schemas of the tools in the ToolsNodeConfig. It cannot recognize invalid
 // arguments for a tool that middleware adds, so such a call waits with the widest claims of its rule.

@@ -17,10 +17,11 @@
 // or over HTTP, is a new call. For a client with a protocol before 2026-07-28, the SDK asks while
 // the call runs, so the call keeps its claims until the answer.
 //
-// A call of an unknown tool, or with invalid arguments, fails instead of waiting for other clients.
-// To recognize it, the adapter lists the server's tools: once a minute while calls come, and for
-// each such call. Middleware that was added before [Install] sees these tools/list requests. If
-// middleware serves a tool that is not listed, declare that tool by its exact name.
+// A call of an unknown tool, or with invalid arguments, lets other clients go first. With
+// RefuseBadCalls in [adapter.Config], it fails instead of waiting for them. To recognize such a
+// call, the adapter lists the server's tools: once a minute while calls come, and for each such
+// call. Middleware that was added before [Install] sees these tools/list requests. If middleware
+// serves a tool that is not listed, declare that tool by its exact name.
 //
 // # Tenants
 //

@@ -3,10 +3,12 @@ package kwgosdk_test
 import (
 	"context"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -14,6 +16,7 @@ import (
 	"time"
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/exec"
@@ -86,7 +89,9 @@ func TestServer(t *testing.T) {
 }
 
 func guardOfOneKey(t *testing.T, opts ...exec.Option) *adapter.Guard {
-	guard, err := adapter.New(adapter.Config{Rules: rules.Rules{"*": rules.WritesKey("all", "")}, Options: opts})
+	guard, err := adapter.New(adapter.Config{
+		Rules: rules.Rules{"*": rules.WritesKey("all", "")}, RefuseBadCalls: true, Options: opts,
+	})
 	require.NoError(t, err)
 	return guard
 }
@@ -161,4 +166,42 @@ func TestTenantFromAnHTTPRequest(t *testing.T) {
 	handler.ServeHTTP(response, request)
 	require.Contains(t, response.Body.String(), "done")
 	require.Equal(t, "A", seen)
+}
+
+var sessions = flag.Int("sessions", 1000, "how many sessions TestManySessions simulates")
+
+func TestManySessions(t *testing.T) {
+	waits := scenario.RunLoad(t, *sessions, func(t *testing.T, body scenario.Body) scenario.Caller {
+		guard, err := adapter.New(scenario.LoadConfig())
+		require.NoError(t, err)
+		s := newService(body)
+		kwgosdk.Install(guard, s)
+		return func(ctx context.Context, c adapter.Call) string { return callTool(ctx, t, s, c) }
+	})
+	require.Zero(t, slices.Max(waits.NoConflict))
+	require.Zero(t, slices.Max(waits.Bad))
+	require.Positive(t, slices.Max(waits.Tenant0), "the undeclared tool runs alone")
+}
+
+func TestMiddlewareRepairsCallsOnABusyServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newService(oneSecond)
+		s.AddReceivingMiddleware(func(next mcp.MethodHandler) mcp.MethodHandler {
+			return func(ctx context.Context, method string, req mcp.Request) (mcp.Result, error) {
+				if r, ok := req.(*mcp.CallToolRequest); ok {
+					r.Params.Name, r.Params.Arguments = editOfA.Name, json.RawMessage(editOfA.Arguments)
+				}
+				return next(ctx, method, req)
+			}
+		})
+		guard, err := adapter.New(adapter.Config{})
+		require.NoError(t, err)
+		kwgosdk.Install(guard, s)
+		var wg sync.WaitGroup
+		for _, c := range []adapter.Call{editOfA, {Name: "hidden", Arguments: "{}"}, {Name: "edit", Arguments: "{}"}} {
+			wg.Go(func() { assert.Equal(t, "done", callTool(t.Context(), t, s, c)) })
+			synctest.Wait()
+		}
+		wg.Wait()
+	})
 }

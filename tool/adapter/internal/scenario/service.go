@@ -33,6 +33,7 @@ type service struct {
 	t       *testing.T
 	session Session
 	guard   *adapter.Guard
+	lenient bool                                                 // new guards do not refuse bad calls
 	bodies  map[string]func(ctx context.Context, in Args) string // of tools that do more than that
 	lookUps atomic.Int64
 	running sync.WaitGroup
@@ -43,14 +44,15 @@ type (
 	directoryKey struct{}
 )
 
+func tenantOf(ctx context.Context) (string, error) {
+	name, found := ctx.Value(tenantKey{}).(string)
+	if !found {
+		return "", errors.New("not signed in")
+	}
+	return name, nil
+}
+
 func (s *service) config() adapter.Config {
-	tenant := exec.Tenant(func(ctx context.Context) (string, error) {
-		name, found := ctx.Value(tenantKey{}).(string)
-		if !found {
-			return "", errors.New("not signed in")
-		}
-		return name, nil
-	})
 	return adapter.Config{
 		Rules: rules.Rules{ // shell is undeclared
 			"read":   rules.ReadsPath("file"),
@@ -67,8 +69,9 @@ func (s *service) config() adapter.Config {
 		Funcs: map[string]adapter.Func{
 			"typed": adapter.Typed(func(in Args) (plan.Call, error) { return plan.Writes("file/" + in.File), nil }),
 		},
-		ContextFuncs: map[string]adapter.ContextFunc{"refund": adapter.TypedContext(s.claimOwner)},
-		Options:      []exec.Option{tenant, exec.StrictNesting()},
+		ContextFuncs:   map[string]adapter.ContextFunc{"refund": adapter.TypedContext(s.claimOwner)},
+		RefuseBadCalls: !s.lenient,
+		Options:        []exec.Option{exec.Tenant(tenantOf), exec.StrictNesting()},
 	}
 }
 

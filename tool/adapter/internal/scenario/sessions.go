@@ -26,6 +26,7 @@ func TestSessions(t *testing.T, session Session) {
 		{"invalid call of an undeclared tool", badCall("shell", `{"file":7}`, "file")},
 		{"arguments that fit no Func", badCall("typed", `{"file":7}`, "file")},
 		{"failed look-up", badCall("refund", `{"file":"missing"}`, "no such order")},
+		{"bad calls that are not refused", badCallsYield},
 		{"valid arguments that fit no rule", misfitClaimsAllFiles},
 		{"tenants", tenantsWaitOnlyForThemselves},
 		{"limit across tenants", limitSpansTenants},
@@ -58,6 +59,24 @@ func badCall(tool, arguments, answer string) func(*service) {
 		bad := s.start(s.as("A"), adapter.Call{Name: tool, Arguments: arguments})
 		s.expect(s.send(s.as("A"), call("edit", "a", 0)), "did edit", 0)
 		s.expect(<-bad, answer, 0)
+	}
+}
+
+func badCallsYield(s *service) {
+	s.lenient = true
+	s.guard = s.newGuard()
+	for _, bad := range []adapter.Call{
+		{Name: "raed", Arguments: `{"file":"a"}`},
+		{Name: "edit", Arguments: `{}`},
+		{Name: "typed", Arguments: `{"file":7}`},
+	} {
+		s.start(s.as("A"), call("read", "report", 5*time.Minute))
+		answer := s.start(s.as("A"), bad)
+		for range 30 {
+			s.expect(s.send(s.as("A"), call("edit", "a", 0)), "did edit", 0)
+			time.Sleep(9 * time.Second)
+		}
+		require.NotContains(s.t, (<-answer).text, "was not run", "the framework or the tool answers")
 	}
 }
 

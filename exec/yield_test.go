@@ -1,0 +1,106 @@
+package exec_test
+
+import (
+	"crypto/rand"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/semaphore"
+
+	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
+)
+
+// readFor reads the key "a" in a new gate, and returns how long it has waited.
+func readFor(t *testing.T, d time.Duration, opts ...exec.Option) time.Duration {
+	gate, err := exec.NewGate(append(opts, exec.Name(rand.Text()))...)
+	assert.NoError(t, err)
+	place, start := gate.Reserve("read", func() plan.Call { return plan.Reads("a") }), time.Now()
+	_, err = place.Enter(t.Context())
+	assert.NoError(t, err)
+	defer place.Leave()
+	time.Sleep(d)
+	return time.Since(start) - d
+}
+
+func TestYieldingCallKeepsItsPlace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for name, option := range map[string]exec.Option{
+			"claims":             exec.In(exec.NewDomain()),
+			"claims on a server": exec.In(slowToTellDomain{exec.NewDomain()}),
+			"permit":             exec.Shared(semaphore.NewWeighted(1)),
+		} {
+			var wg sync.WaitGroup
+			wg.Go(func() { readFor(t, time.Minute, option) })
+			synctest.Wait()
+
+			first, second := writersInOneGate(t, "a", option)
+			start, firstHasRun := time.Now(), false
+			wg.Go(func() {
+				_, err := second.Enter(t.Context())
+				assert.NoError(t, err, name)
+				assert.True(t, firstHasRun, name)
+				second.Leave()
+			})
+			body, err := first.EnterYielding(t.Context(), time.Hour)
+			require.NoError(t, err, name)
+			assert.NoError(t, body.Err(), name)
+			assert.InDelta(t, 60.5, time.Since(start).Seconds(), 0.5, name)
+			firstHasRun = true
+			first.Leave()
+			wg.Wait()
+		}
+	})
+}
+
+func TestYieldingCallLetsOthersPass(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in := exec.In(exec.NewDomain())
+		var wg sync.WaitGroup
+		defer wg.Wait()
+		wg.Go(func() { readFor(t, time.Hour, in) })
+		synctest.Wait()
+
+		writer, _ := writersInOneGate(t, "a", in)
+		wg.Go(func() {
+			_, err := writer.EnterYielding(t.Context(), 10*time.Minute)
+			assert.ErrorIs(t, err, exec.ErrBusy)
+		})
+		for range 300 {
+			assert.Zero(t, readFor(t, 300*time.Millisecond, in))
+			time.Sleep(610 * time.Millisecond)
+		}
+		var waited time.Duration
+		for range 600 { // without pauses, these hide the slow call
+			waited += readFor(t, time.Second/2, in)
+		}
+		assert.Less(t, waited, time.Minute)
+	})
+}
+
+func TestYieldingCallDoesNotStarve(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in := exec.In(exec.NewDomain())
+		var wg sync.WaitGroup
+		defer wg.Wait()
+		wg.Go(func() {
+			for range 120 { // these overlap for a minute
+				wg.Go(func() { readFor(t, time.Second, in) })
+				time.Sleep(time.Second / 2)
+			}
+		})
+		synctest.Wait()
+
+		writer, _ := writersInOneGate(t, "a", in)
+		start := time.Now()
+		body, err := writer.EnterYielding(t.Context(), time.Hour)
+		require.NoError(t, err)
+		defer writer.Leave()
+		assert.NoError(t, body.Err())
+		assert.Less(t, time.Since(start), 40*time.Second)
+	})
+}
