@@ -47,10 +47,9 @@ type Spec[In, Out any] struct {
 	// Keys are compared byte for byte: each resource must have one spelling. Package tool/keys makes such keys of paths and URLs.
 	//
 	// A classification can depend on what earlier calls change, such as a link. It must then claim
-	// what it has looked at, and cover whatever the call would use after any change that a safe
-	// call can make to that. A call that can redirect others to anywhere, such as one that makes
-	// or moves a link, must be exclusive. Otherwise a later call can pass one that it conflicts
-	// with. Package tool/tooltest finds such mistakes.
+	// what it has looked at. If a call that is not exclusive can redirect the look-up, claim every
+	// possible target. A call that can redirect others to anywhere, such as one that makes or moves
+	// a link, must be exclusive. Package tool/tooltest finds such mistakes.
 	Classify func(in In) (plan.Call, error)
 
 	// ClassifyContext is used in place of Classify if the claims depend on the context, or need a
