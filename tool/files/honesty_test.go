@@ -145,6 +145,7 @@ func TestSerialEquivalence(t *testing.T) {
 // A directory can take the place of a link that a path crossed when it was classified. The call claims what it uses then
 // as well.
 func TestLinksReplacedByDirectories(t *testing.T) {
+	ostest.NeedSymlinks(t)
 	base := t.TempDir()
 	replace := []tool.Call{call("remove", "path", "deep/out"), call("write", "path", "deep/out/z/f", "content", "one\n")}
 	for _, calls := range [][]tool.Call{
