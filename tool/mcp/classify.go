@@ -25,24 +25,41 @@ func (c *Client) OnlyReads(name string, arguments []byte) bool {
 }
 
 // Claims returns what a call must hold against other clients, for a host that makes it with
-// [Client.Call]. Unlike in the Set, a tool without a rule runs alone in its own server only.
+// [Client.Call]. If the server has a [Server.Scope] and a command or a URL, a tool without a rule
+// runs alone in that server only.
 func (c *Client) Claims(name string, arguments []byte) plan.Call {
 	s, origin := c.find(name)
 	if s == nil {
 		return plan.Call{}
 	}
 	t := s.trustedTool(origin.Tool)
-	readsEverything := t.Source == claims.NoRule && t.OnlyReads && !s.Isolated
-	if s.claims.Key == "" && !readsEverything { // no key stands for a server with a Transport
-		return s.classify(t, arguments)
+	class := t.Classify(arguments)
+	inSet := s.classInSet(t, class)
+	switch {
+	case t.Rule.Immediate:
+		return class.Call
+	case t.Source == claims.NoRule && t.OnlyReads && !s.Isolated:
+		return class.Call // in the Set it reads everything, which would hold up all other servers
+	case !inSet.Exclusive(), s.claims.Key == "":
+		return inSet
+	case class.OnlyReads:
+		return class.Call
 	}
-	return t.Classify(arguments).Call
+	// Gateways of earlier releases do not claim the key of the server, but only these.
+	named := s.claims.WrittenKeys()
+	if s.Isolated {
+		named = append(named, s.isolatedKey())
+	}
+	for _, key := range named {
+		class.Call = plan.Join(class.Call, plan.WritesTree(key))
+	}
+	return class.Call
 }
 
 func (s *server) openClaims() (err error) {
 	c := claims.Config{
 		URL: s.URL, Dir: s.Dir, Home: s.Env["HOME"], Rules: s.Rules,
-		Scope: claims.Scope(s.Scope), ClientID: s.client.id,
+		Scope: claims.Scope(s.Scope), ClientID: s.client.id, OnlyDeclared: s.Scope == "",
 	}
 	if s.Command != "" {
 		c.Command = append([]string{s.Command}, s.Args...)
@@ -73,12 +90,20 @@ func (s *server) origin(t *sdk.Tool) Origin {
 	}
 }
 
-// classify classifies a call among all tools of the host. What no rule describes can use anything
+// isolatedKey stands for an isolated server among the tools of the host.
+func (s *server) isolatedKey() string {
+	return "mcp/" + s.claims.KeyPrefix + strings.TrimSuffix(s.prefix(), "__")
+}
+
+// classInSet classifies a call among all tools of the host. What no rule describes can use anything
 // that those use, unless the server is isolated.
-func (s *server) classify(t claims.Tool, arguments []byte) plan.Call {
-	class := t.Classify(arguments)
-	isolatedKey := "mcp/" + strings.TrimSuffix(s.prefix(), "__")
+func (s *server) classInSet(t claims.Tool, class claims.Class) plan.Call {
+	isolatedKey := s.isolatedKey()
 	hasRule, hasUses := t.Source != claims.NoRule, len(t.Rule.Reads)+len(t.Rule.Writes) > 0
+	if t.Rule.Immediate && t.Source == claims.ShippedRule {
+		// A model that clicks and closes the browser in one message does not want to stop the click.
+		hasRule, class.Declared = false, false
+	}
 	switch {
 	case class.Declared && s.Isolated && hasUses, !hasRule && s.Isolated && t.OnlyReads:
 		return plan.Join(class.Call, plan.ReadsTree(isolatedKey))

@@ -61,7 +61,12 @@ type Server struct {
 	// ends. With zero it returns at once, and the next call can overlap the rest of it.
 	CancelWait time.Duration
 
-	// Scope says who shares the state of the server. Empty stands for [ScopeMachine].
+	// Scope says who shares the state of the server. With a Scope, calls also claim a key below
+	// "server/", and those without a rule claim the local paths in their arguments. A tool that
+	// makes such calls should therefore be exclusive or have MakesCalls.
+	//
+	// If it is empty, calls claim only what the other fields declare. The gateway and keywave's
+	// commands then use [ScopeMachine].
 	Scope Scope
 }
 

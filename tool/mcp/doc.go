@@ -26,9 +26,8 @@
 // Package tool/rules describes rules, and [Server] the other members. The paths in calls are those of this machine, and links are
 // followed.
 //
-// Each call also claims a key below "server/" that stands for the server's command or URL, and a
-// call without a rule claims the local paths in its arguments. In a domain of package exec/machine,
-// it therefore waits for other clients of that server, including keywave mcp. [Scope] narrows that.
+// To wait for other clients of a server, including keywave mcp, set [Server.Scope] and run the calls
+// in a domain of package exec/machine.
 //
 // # Configurations
 //

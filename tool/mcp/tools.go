@@ -108,7 +108,7 @@ func (s *server) define(name string, t *sdk.Tool, parameters json.RawMessage) (*
 		// No other call depends on a free one either.
 		ReadOnly: hinted.OnlyReads || hinted.Rule.Free,
 		Classify: func(arguments json.RawMessage) (plan.Call, error) {
-			return s.classify(trusted, arguments), nil
+			return s.classInSet(trusted, trusted.Classify(arguments)), nil
 		},
 		Run: func(ctx context.Context, arguments json.RawMessage) (tool.Result, error) {
 			return s.call(ctx, t, arguments)

@@ -119,6 +119,7 @@ func (h *Host) readServers() error {
 	}
 	for i := range servers {
 		servers[i].CancelWait = cmp.Or(servers[i].CancelWait, mcp.DefaultCancelWait)
+		servers[i].Scope = cmp.Or(servers[i].Scope, mcp.ScopeMachine)
 	}
 	h.servers = servers
 	return nil

@@ -85,6 +85,7 @@ func (s *session) start(r sdk.Request) {
 	for i := range s.Servers {
 		server := &s.Servers[i]
 		server.CancelWait = cmp.Or(server.CancelWait, mcp.DefaultCancelWait)
+		server.Scope = cmp.Or(server.Scope, mcp.ScopeMachine)
 		server.Log = cmp.Or(server.Log, slog.Default())
 		if s.roots.client != nil && server.Roots == nil {
 			server.Roots = s.roots.list

@@ -26,17 +26,23 @@ type Config struct {
 
 	Scope    Scope
 	ClientID string // is the same for all servers of one client
+
+	// OnlyDeclared leaves out the key of the server and every guess. Whoever has written the rules
+	// then knows all claims of a call, and can give them to the call that makes it.
+	OnlyDeclared bool
 }
 
 // A Server classifies the calls of a server. It is safe for concurrent use.
 type Server struct {
 	// Key stands for the state of the server, and is the same for all clients that share it. It is
-	// empty for a server without a command and a URL.
+	// empty for a server without a command and a URL, and with OnlyDeclared.
 	Key string
 
-	config    Config
-	keyPrefix string // keeps the keys in rules within the scope
-	dirs      directories
+	// KeyPrefix keeps other keys within the scope, such as those in rules.
+	KeyPrefix string
+
+	config Config
+	dirs   directories
 }
 
 // Open returns a Server, which needs a Close.
@@ -106,7 +112,7 @@ func (s *Server) inScope(uses []rules.Use) []rules.Use {
 	uses = slices.Clone(uses)
 	for i, use := range uses {
 		if use.Key != "" {
-			uses[i].Key = s.keyPrefix + use.Key
+			uses[i].Key = s.KeyPrefix + use.Key
 		}
 	}
 	return uses
@@ -147,6 +153,9 @@ func (t Tool) Classify(arguments []byte) Class {
 			return t.withServerClaim(declared, arguments)
 		}
 	}
+	if s.config.OnlyDeclared {
+		return Class{Call: plan.Free(), OnlyReads: t.OnlyReads}
+	}
 	access := plan.Write
 	if t.OnlyReads {
 		access = plan.Read
@@ -169,11 +178,13 @@ func (t Tool) withServerClaim(declared plan.Call, arguments []byte) Class {
 	if t.server.Key == "" {
 		return class
 	}
-	own := plan.Claim{Key: t.server.Key + "/read", Access: plan.Read}
-	if writes {
-		hash := maphash.Bytes(seed, arguments) ^ maphash.String(seed, t.name)
-		own = plan.Claim{Key: t.server.Key + "/" + strconv.FormatUint(hash, 16), Access: plan.Write}
+	if !writes {
+		// It comes first, so that a wait for a call that runs alone is reported as that.
+		class.Call = plan.Join(plan.Reads(t.server.Key+"/read"), class.Call)
+		return class
 	}
+	hash := maphash.Bytes(seed, arguments) ^ maphash.String(seed, t.name)
+	own := plan.Claim{Key: t.server.Key + "/" + strconv.FormatUint(hash, 16), Access: plan.Write}
 	class.Call.Claims = append(class.Call.Claims, own)
 	return class
 }

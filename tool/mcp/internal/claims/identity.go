@@ -53,12 +53,12 @@ func (s *Server) identify() {
 	case Directory:
 		dir, _ := links.Resolve(s.config.Dir)
 		owner = []string{dir}
-		s.keyPrefix = "directory/" + digest(owner) + "/"
+		s.KeyPrefix = "directory/" + digest(owner) + "/"
 	case Client:
 		owner = []string{rand.Text()}
-		s.keyPrefix = "client/" + s.config.ClientID + "/"
+		s.KeyPrefix = "client/" + s.config.ClientID + "/"
 	}
-	if len(words) > 0 {
+	if len(words) > 0 && !s.config.OnlyDeclared {
 		s.Key = serverKeys + digest(slices.Concat(words, owner))
 	}
 }

@@ -24,8 +24,11 @@ func IsOnPath(c plan.Claim) bool { return strings.HasPrefix(c.Key, "file/") }
 type directories struct {
 	mu        sync.Mutex
 	bases     []string
-	fallback  []string // counts while there are no bases
-	uncertain bool     // a relative path can also start somewhere else
+	uncertain bool // a relative path can also start somewhere else
+	needsOne  bool // a relative path is not claimed in several bases, but counts as unknown
+
+	fallback        []string // counts while there are no bases
+	fallbackIsGuess bool
 
 	// A root is opened when a path first needs it, because that can create a file for a moment.
 	roots map[string]*keys.Root // by directory; nil after close
@@ -35,22 +38,29 @@ type directories struct {
 func (s *Server) findDirectories() {
 	c, d := s.config, &s.dirs
 	d.roots, d.uncertain = map[string]*keys.Root{}, runsElsewhere(c.Command)
+	d.needsOne = c.OnlyDeclared
 	if c.URL != "" {
 		return
 	}
-	arguments := s.resolvedCommand()[min(1, len(c.Command)):]
-	for _, argument := range arguments {
-		if !filepath.IsAbs(argument) {
-			argument = filepath.Join(c.Dir, argument)
+	words := s.resolvedCommand()
+	for i := 1; i < len(words); i++ {
+		dir := words[i]
+		if !filepath.IsAbs(dir) {
+			dir = filepath.Join(c.Dir, dir)
 		}
-		d.add(argument)
+		isDir := d.add(dir)
+		if isDir && d.needsOne && isFilesystem(Shipped(words[:i])) {
+			break // its relative paths start in the first one
+		}
 	}
 	// The filesystem server uses only the directories that it is given.
-	if isFilesystem(Shipped(c.Command)) || isFilesystem(c.Rules) && len(arguments) == 0 {
-		d.fallback = []string{c.Dir}
-	} else {
+	onlyGiven := isFilesystem(Shipped(words)) || isFilesystem(c.Rules) && len(d.bases) == 0
+	if !onlyGiven {
 		d.add(c.Dir)
+		return
 	}
+	d.fallback = []string{c.Dir}
+	d.fallbackIsGuess = len(words) > 1 // a directory can be hidden in an argument, as with sh -c
 }
 
 // AddRoot learns a root of the client. Earlier directories stay, because only the server knows when
@@ -76,9 +86,9 @@ func pathOfURI(uri string) (string, bool) {
 }
 
 // add adds a directory, if it exists.
-func (d *directories) add(dir string) {
+func (d *directories) add(dir string) (exists bool) {
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-		return
+		return false
 	}
 	dir = filepath.Clean(dir)
 	d.mu.Lock()
@@ -92,17 +102,18 @@ func (d *directories) add(dir string) {
 		d.bases = append(slices.Clone(d.bases), dir)
 		slices.SortFunc(d.bases, func(a, b string) int { return len(b) - len(a) })
 	}
+	return true
 }
 
 // current returns the directories, and whether a relative path starts in one of them for certain.
 func (d *directories) current() (bases []string, certain bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	bases = d.bases
-	if len(bases) == 0 {
-		bases = d.fallback
+	if len(d.bases) == 0 {
+		return d.fallback, len(d.fallback) > 0 && !d.fallbackIsGuess && !d.uncertain
 	}
-	return bases, len(bases) > 0 && !d.uncertain
+	tooMany := d.needsOne && len(d.bases) > 1
+	return d.bases, !tooMany && !d.uncertain
 }
 
 func (d *directories) close() {
