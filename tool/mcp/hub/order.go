@@ -85,7 +85,7 @@ func (c *call) holding(next tool.Handler) tool.Handler {
 			return next(ctx, in)
 		}
 		name := in.Tool.Name
-		queue, err := order.NewQueue(c.warn) // the program has ordered its calls already
+		queue, err := order.NewQueue(c.warn, order.NoLimit) // the program has ordered its calls already
 		if err != nil {
 			return tool.Result{}, err
 		}

@@ -56,7 +56,7 @@ func newSession(ctx context.Context, c Config) (s *session, err error) {
 		}
 		s.instructions = "Where several calls are needed, run_code makes them in one program, at the same time where that is safe."
 	}
-	s.queue, err = order.NewQueue(s.warn, exec.Limit(maxRunning))
+	s.queue, err = order.NewQueue(s.warn, maxRunning)
 	if err != nil {
 		return nil, err
 	}

@@ -50,7 +50,7 @@ type relay struct {
 var errEnded = errors.New("the server has ended")
 
 func (r *relay) run(parent context.Context, in io.Reader, out io.Writer) (err error) {
-	r.queue, err = order.NewQueue(r.config.warn)
+	r.queue, err = order.NewQueue(r.config.warn, order.NoLimit)
 	if err != nil {
 		return errors.Join(err, r.server.End())
 	}

@@ -6,9 +6,12 @@ package order
 import (
 	"container/list"
 	"context"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
@@ -20,19 +23,26 @@ type Queue struct {
 	warn   func(problem string)
 	leaves atomic.Int64 // how many calls have left
 
+	// The limit is not that of the gate, whose events do not tell a wait for it from an arrival.
+	permits *semaphore.Weighted
+
 	// The gate calls the Queue with its own lock held, so never call the gate with this one.
 	mu      sync.Mutex
 	tickets map[int]*Ticket // those in the gate, by the index of their place
 	unsent  list.List       // of *Ticket, in the order of arrival
 }
 
-// NewQueue returns a Queue that warns of long waits for other processes.
-func NewQueue(warn func(problem string), options ...exec.Option) (*Queue, error) {
-	q := &Queue{warn: warn, tickets: map[int]*Ticket{}}
+// NoLimit lets any number of calls enter.
+const NoLimit = math.MaxInt64
+
+// NewQueue returns a Queue that warns of long waits for other processes. The limit counts the calls
+// between Enter and Leave, except immediate ones.
+func NewQueue(warn func(problem string), limit int64) (*Queue, error) {
+	q := &Queue{warn: warn, permits: semaphore.NewWeighted(limit), tickets: map[int]*Ticket{}}
 	// Each call enters or leaves soon, so it is only late if this process was suspended.
-	options = append(options, exec.Observe(q.observe), exec.Patience(24*time.Hour))
+	patience := exec.Patience(24 * time.Hour)
 	var err error
-	q.gate, err = exec.NewGate(options...)
+	q.gate, err = exec.NewGate(exec.Observe(q.observe), patience)
 	return q, err
 }
 
@@ -61,6 +71,8 @@ type Ticket struct {
 	place  *exec.Place // nil for an immediate call
 	hold   Hold
 	latest atomic.Pointer[classification]
+
+	hasPermit bool
 
 	// Queue.mu guards these.
 	element *list.Element // in Queue.unsent; nil once it is sent
@@ -121,6 +133,9 @@ func (t *Ticket) Enter(ctx context.Context, hold Hold) error {
 		if _, err := t.place.Enter(ctx); err != nil {
 			return err
 		}
+		if err := t.awaitPermit(ctx); err != nil {
+			return err
+		}
 		// Not through the gate, which would hold the claims while the call waits for a permit.
 		if err := t.claim(ctx); err != nil {
 			return err
@@ -137,6 +152,23 @@ func (t *Ticket) Enter(ctx context.Context, hold Hold) error {
 			return context.Cause(ctx)
 		}
 	}
+}
+
+func (t *Ticket) awaitPermit(ctx context.Context) error {
+	q := t.queue
+	t.hasPermit = q.permits.TryAcquire(1)
+	if t.hasPermit {
+		return nil
+	}
+	q.mu.Lock()
+	t.startWaiting(exec.Wait{For: exec.WaitPermit})
+	q.mu.Unlock()
+
+	err := q.permits.Acquire(ctx, 1)
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	t.wait, t.hasPermit = nil, err == nil
+	return err
 }
 
 // earlierCall returns a channel to wait on if an earlier call may be about to be sent, or else nil.
@@ -205,6 +237,10 @@ func (t *Ticket) Leave() {
 	t.queue.mu.Unlock()
 	t.queue.leaves.Add(1)
 	t.Release()
+	if t.hasPermit {
+		t.hasPermit = false
+		t.queue.permits.Release(1)
+	}
 	t.place.Leave()
 	t.place.Skip()
 	// The gate can remember a place for a while, which must not keep large arguments alive.
