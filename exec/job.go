@@ -26,6 +26,7 @@ import (
 //
 //	Tool() string         names its tool, for Group, a Request and errors
 //	Arguments() []byte    returns its arguments, for a Request
+//	Starting()            is called right before Run, in the order in which the bodies start
 //	Lookup(outdated bool) func(context.Context)
 //
 // Lookup is for a classification with a slow part, such as a query. It returns a function that does

@@ -14,6 +14,7 @@ import (
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/internal/starts"
 )
 
 // A job is a call on its way through a lane, which calls its methods as [exec.Job] describes.
@@ -28,6 +29,8 @@ type job struct {
 	started  bool        // the call keeps its tool
 	late     error       // the cause of the cancel at the deadline; nil: the call has none
 	deadline *time.Timer // cancels it
+
+	start *starts.Call // nil before the body starts
 
 	turn     *turn                  // in the sequence of questions; nil: there is none
 	cause    *cause                 // the failed call because of which this one is skipped
@@ -87,8 +90,12 @@ func (j *job) Classify() plan.Call {
 	return class
 }
 
+// Starting implements the optional method of [exec.Job].
+func (j *job) Starting() { j.start = j.lane.starts.Add(j.name) }
+
 // Run implements [exec.Job].
 func (j *job) Run(ctx context.Context) (o exec.Outcome) {
+	defer j.start.Done()
 	defer func() {
 		if v := recover(); v != nil {
 			r := ended(Panicked, j.name, v)
@@ -112,6 +119,7 @@ func (j *job) Run(ctx context.Context) (o exec.Outcome) {
 		ctx = limited
 	}
 	ctx = context.WithValue(ctx, jobKey{}, j)
+	ctx = starts.With(ctx, j.start)
 	r, err := j.lane.pipeline.handler()(ctx, j.call)
 	return j.outcome(ctx, r, err)
 }
@@ -204,6 +212,7 @@ func (j *job) code(ctx context.Context, r Result, err error) Code {
 
 // Settled implements [exec.Job].
 func (j *job) Settled(ctx context.Context, o exec.Outcome) error {
+	j.start.Done() // if it was cancelled before Run
 	if j.deadline != nil {
 		j.deadline.Stop()
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/internal/starts"
 )
 
 // Run runs the calls of a message and returns one result for each of them, in their order. When ctx is done, Run returns
@@ -99,6 +100,7 @@ type Lane struct {
 	tools    Tools
 	parent   *job // whose body makes the calls, or nil
 	lane     *exec.Lane
+	starts   starts.Order
 	asking   stopwatch      // runs while a call waits for a person
 	sequence *sequence      // of the questions; nil: their order does not matter
 	failures []failure      // in the order of the calls; only the goroutine that drives the lane uses them

@@ -8,12 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"strings"
 	"time"
 
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/starts"
 	"github.com/keywave-go/keywave/tool/mcp/internal/link"
 	"github.com/keywave-go/keywave/tool/mcp/internal/order"
 )
@@ -34,6 +36,9 @@ func (c *Client) Call(ctx context.Context, params sdk.CallToolParams, progress f
 
 // call is the body of a tool of the server.
 func (s *server) call(ctx context.Context, t *sdk.Tool, arguments json.RawMessage) (tool.Result, error) {
+	prefix := s.prefix()
+	sent := starts.Wait(ctx, func(name string) bool { return strings.HasPrefix(name, prefix) })
+	ctx = order.OnSent(ctx, sent)
 	r, err := s.forward(ctx, t, &sdk.CallToolParams{Name: t.Name, Arguments: arguments}, func(p *sdk.ProgressNotificationParams) {
 		tool.Report(ctx, progressText(p))
 	})
