@@ -87,12 +87,14 @@ var formScenarios = []struct {
 			s.gets(s.client, "finished")
 		}
 	}},
-	{name: "overlapping calls arrive in order", forms: formsWithClient, transport: "stdio", run: func(s formTrial) {
-		var calls []*mockCall
-		for i := range 30 {
-			s.client.send(fmt.Sprintf(`look {"n":%d}`, i))
+	{name: "overlapping calls arrive in order", transport: "stdio", run: func(s formTrial) {
+		var message []string
+		for i := range 10 { // the agent runs no more at once
+			message = append(message, fmt.Sprintf(`look {"n":%d}`, i))
 		}
-		for i := range 30 {
+		s.client.send(message...)
+		var calls []*mockCall
+		for i := range message {
 			calls = append(calls, s.nextCall())
 			assert.JSONEq(s, fmt.Sprintf(`{"n":%d}`, i), string(calls[i].Params.Arguments))
 		}
@@ -144,11 +146,25 @@ var formScenarios = []struct {
 		s.nextCall().result(`{"content":[`)
 		s.gets(s.client, "the call has run, but the answer is not valid JSON")
 	}},
+	{name: "a result with NaN is delivered", run: func(s formTrial) {
+		s.client.send("change")
+		s.nextCall().result(`{"content":[{"type":"text","text":"finished"}],"structuredContent":{"mean":NaN}}`)
+		s.gets(s.client, "finished")
+	}},
+	{name: "an id is never rounded", forms: formsWithClient, run: func(s formTrial) {
+		fmt.Fprintln(s.client.input, `{"jsonrpc":"2.0","id":9007199254740993,"method":"ping"}`)
+		s.gets(s.client, `"id":9007199254740993`)
+	}},
 	{name: "bad lines of the client get errors", forms: formsWithClient, run: func(s formTrial) {
 		for line, want := range map[string]string{
-			"hello":                      "-32700.*not run: it is not valid JSON",
-			"[7]":                        "-32600.*not run: it is no JSON-RPC message",
+			"hello":                      "-32700.*not sent: it is not valid JSON",
+			"[7]":                        "-32600.*not sent: it is no JSON-RPC message",
 			`{"id":"a","method":"ping"}`: `"id":"a".*-32600`,
+
+			`{"jsonrpc":"2.0","id":true,"method":"ping"}`: "-32600",
+			`{"jsonrpc":"2.0","id":"b","method":7}`:       "-32600",
+
+			`{"jsonrpc":"2.0","id":null,"method":"tools/call","params":{"name":"change"}}`: "-32600",
 		} {
 			fmt.Fprintln(s.client.input, line)
 			s.gets(s.client, want)
@@ -170,7 +186,7 @@ var formScenarios = []struct {
 		s.gets(s.client, `the call has run, but the answer has \d+ bytes`)
 		if s.client.form != agentForm {
 			s.client.send(`change {"a":"` + large + `"}`)
-			s.gets(s.client, `not run: it has \d+ bytes`)
+			s.gets(s.client, `not sent: it has \d+ bytes`)
 		}
 	}},
 	{name: "a cancelled change waits for its answer", forms: formsWithClient, run: func(s formTrial) {

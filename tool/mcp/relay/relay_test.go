@@ -158,7 +158,7 @@ func TestAServerThatDiesInACall(t *testing.T) {
 		io.WriteString(w.server.says, `{"jsonrpc":"2.0","id":1,"result":{"cont`)
 		w.server.End()
 		w.clientGetsErrors(map[int]string{
-			1: "may have had an effect: the server has ended", 2: "was not run", 3: "has no answer",
+			1: "may have had an effect: the server has ended", 2: "was not sent", 3: "has no answer",
 		})
 		w.serverGets(toolCall(1, "put"), ask(3, "ping"))
 	})
@@ -208,7 +208,7 @@ func TestAServerThatStopsReading(t *testing.T) {
 		assert.False(w, w.holdsClaims())
 		w.client.say(toolCall(3, "put"))
 		assert.EqualError(w, <-w.result, "write to the server: it has not read a message for 5m0s")
-		w.clientGetsErrors(map[int]string{1: "has not read", 3: "was not run"})
+		w.clientGetsErrors(map[int]string{1: "has not read", 3: "was not sent"})
 	})
 }
 

@@ -41,10 +41,12 @@ func failed(outcome Outcome, cause error) *Failure {
 }
 
 func (f *Failure) Error() string {
-	switch f.Outcome {
-	case NotRun:
-		return "the request was not run: " + f.Cause
-	case Ran:
+	switch {
+	case f.Outcome == NotRun && f.Status != 0:
+		return f.Cause + " (the server has not run the request)"
+	case f.Outcome == NotRun:
+		return "the request was not sent: " + f.Cause
+	case f.Outcome == Ran:
 		return "the call has run, but " + f.Cause
 	}
 	return "the request has no answer, and may have had an effect: " + f.Cause

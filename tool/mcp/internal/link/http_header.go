@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"net/url"
@@ -52,6 +53,11 @@ func (r *Remote) do(ctx context.Context, method string, s *session, more map[str
 	request, err := http.NewRequestWithContext(ctx, method, cmp.Or(s.endpoint, r.address.URL), bytes.NewReader(body))
 	if err != nil {
 		return nil, err
+	}
+	if len(body) > 0 {
+		// If net/http knows that a body is in memory, it reports WroteRequest while the request is
+		// still in its buffer. The next request could then overtake this one.
+		request.Body = struct{ io.ReadCloser }{request.Body}
 	}
 	if origin(request.URL) == origin(r.url) {
 		maps.Copy(request.Header, r.address.Header)

@@ -56,7 +56,7 @@ func (r *Remote) describe(response *http.Response, body []byte) string {
 	case status/100 == 3 && location != nil:
 		return fmt.Sprintf("the redirect to %s/… is not followed", origin(location))
 	case status == http.StatusUnauthorized && r.address.Header.Get("Authorization") != "":
-		return "it does not accept the token in the header Authorization (401 Unauthorized)"
+		return "it does not accept the token in the header Authorization (401 Unauthorized): " + r.address.LoginAdvice
 	case status == http.StatusUnauthorized:
 		return "it wants a login (401 Unauthorized): " + r.address.LoginAdvice
 	case status == http.StatusForbidden:

@@ -20,7 +20,7 @@ func dial(t *testing.T, handler http.Handler) Server {
 	t.Cleanup(web.Close)
 	server, err := Dial(Address{
 		URL: web.URL + "/mcp?key=secret", Header: http.Header{"Authorization": {"Bearer token"}},
-		Limit: MaxDecoded, Warn: func(string) {},
+		Limit: MaxDecoded, Warn: func(string) {}, LoginAdvice: "--header 'Authorization: Bearer ${TOKEN}'",
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() { server.End() })
@@ -95,11 +95,11 @@ func TestResponsesOverHTTP(t *testing.T) {
 		{200, "text/event-stream", "data: {", `-31000,"message":"keywave: the request has no answer, and may have had an effect`},
 		{200, "text/html", "<html>", "responds with \\\"<html>"},
 		{400, "application/json", own, own},
-		{401, "text/plain", "", "does not accept the token"},
-		{404, "text/plain", "Cannot POST /mcp?key=secret", "was not run"},
+		{401, "text/plain", "", "--header 'Authorization: Bearer ${TOKEN}'"},
+		{404, "text/plain", "Cannot POST /mcp?key=secret", "has not run"},
 		{500, "text/plain", "", "may have had an effect"},
 		{200, "text/event-stream", byteOrderMark + "data: " + own, own},
-		{429, "text/plain", "slow down", `-32603,"message":"keywave: the request was not run: the server answers 429 Too Many Requests: slow down`},
+		{429, "text/plain", "slow down", `-32603,"message":"keywave: the server answers 429 Too Many Requests: slow down`},
 		{307, "text/plain", "", elsewhere.URL},
 		{0, "", "", "may have had an effect"},
 	} {

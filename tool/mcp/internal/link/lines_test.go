@@ -58,7 +58,7 @@ func TestBadLines(t *testing.T) {
 		{TheServer, `sent {"result":{},"jsonrpc":"2.0","id":7}`, nothing, nothing},
 		{TheServer, `{"jsonrpc":"2.0","id":7,"result":{"a`, `"id":7.*has run.*not valid JSON`, nothing},
 		{TheServer, `{"result":` + long + `,"jsonrpc":"2.0","id":"a"}`, `"id":"a".*has run.*ask for less`, nothing},
-		{TheServer, `{"jsonrpc":"2.0","id":7,"method":"ask","params":` + long + `}`, nothing, `"id":7.*not run`},
+		{TheServer, `{"jsonrpc":"2.0","id":7,"method":"ask","params":` + long + `}`, nothing, `"id":7.*not sent`},
 		{TheClient, " \r", nothing, nothing},
 		{TheClient, `hello`, nothing, `"id":null.*-32700`},
 		{TheClient, `[]`, nothing, `"id":null.*-32600`},

@@ -22,8 +22,9 @@ type Message struct {
 	Method                string
 	Params, Result, Error jsontext.Value
 
-	isJSONRPC  bool // it has "jsonrpc": "2.0", which tells it from a line of a log
-	hasOutcome bool // it has a result or an error, even a damaged one
+	isJSONRPC    bool // it has "jsonrpc": "2.0", which tells it from a line of a log
+	hasOutcome   bool // it has a result or an error, even a damaged one
+	hasWrongType bool // of its id or its method
 }
 
 // IsRequest reports whether the message wants a response.

@@ -31,8 +31,7 @@ func parse(line []byte) (Packet, bool) {
 		if err != nil && m.isJSONRPC {
 			m, err = parseObject(withoutNaN(part))
 		}
-		isMessage := m.isJSONRPC && (m.Method != "" || m.ID != "" || m.hasOutcome)
-		if err != nil || !isMessage {
+		if err != nil || !m.isWellFormed() {
 			return Packet{}, false
 		}
 		m.Line = part
@@ -42,6 +41,13 @@ func parse(line []byte) (Packet, bool) {
 		packet.Messages = append(packet.Messages, m)
 	}
 	return packet, len(parts) > 0
+}
+
+func (m Message) isWellFormed() bool {
+	if m.Method == "tools/call" && m.ID == "" {
+		return false // some servers would run it, and no response could end its claims
+	}
+	return m.isJSONRPC && !m.hasWrongType && (m.Method != "" || m.ID != "" || m.hasOutcome)
 }
 
 // ownMessage parses a line that keywave has made.
@@ -58,8 +64,10 @@ func parseObject(object []byte) (m Message, err error) {
 			m.isJSONRPC = string(value) == `"2.0"`
 		case "id":
 			m.ID = IDKey(value)
+			m.hasWrongType = m.hasWrongType || m.ID == "" && value.Kind() != 'n'
 		case "method":
 			m.Method = Member[string](value)
+			m.hasWrongType = m.hasWrongType || value.Kind() != '"' && value.Kind() != 'n'
 		case "params":
 			m.Params = value
 		case "result":

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"strconv"
 	"sync"
 
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
@@ -63,6 +64,15 @@ func (c *sdkConnection) deliver(packet Packet) bool {
 // decode treats a message that the SDK cannot read as a bad line.
 func (c *sdkConnection) decode(m Message) jsonrpc.Message {
 	decoded, err := jsonrpc.DecodeMessage(m.Line)
+	if err != nil && m.IsResponse() { // the rest of a result is still worth having
+		decoded, err = jsonrpc.DecodeMessage(withoutNaN(m.Line))
+	}
+	if err == nil && hasRoundedID(decoded, m) {
+		const cause = "its id must be a text, or a whole number of up to 15 digits"
+		refusal := Failure{Outcome: NotRun, Cause: cause, Code: CodeInvalid}
+		c.reader.Reply(refusal.Line(m.ID))
+		return nil
+	}
 	if err == nil {
 		return decoded
 	}
@@ -73,6 +83,16 @@ func (c *sdkConnection) decode(m Message) jsonrpc.Message {
 	}
 	decoded, _ = jsonrpc.DecodeMessage(replacement.Line)
 	return decoded
+}
+
+// hasRoundedID reports whether the SDK would answer a request with the id of another one.
+func hasRoundedID(decoded jsonrpc.Message, m Message) bool {
+	request, isRequest := decoded.(*jsonrpc.Request)
+	if !isRequest {
+		return false
+	}
+	number, isNumber := request.ID.Raw().(int64)
+	return isNumber && strconv.FormatInt(number, 10) != m.ID
 }
 
 func (c *sdkConnection) Read(ctx context.Context) (jsonrpc.Message, error) {
