@@ -35,7 +35,7 @@
 //  1. It runs the examples. For a tool without one, it makes up arguments from the tool's schema.
 //  2. It runs up to 100 variations for each tool. They add or omit optional arguments, spell a
 //     value differently, or replace it with a similar one from the other examples, from their
-//     results or from the state.
+//     results or from the state. A test without any examples keeps to its Words and Values.
 //  3. It tries pairs of these calls that may overlap, within the budget of [World.Pairs].
 //  4. For each tool that changes the state, it runs up to 8 calls concurrently, 20 times. The
 //     bodies start at the same instant, and yield the processor whenever they use their context.

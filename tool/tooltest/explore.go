@@ -67,10 +67,16 @@ func (c *checker[W]) explore(t rapid.TB) {
 		values:     c.world.Values,
 		spellings:  c.world.Spellings,
 	}
+	if len(examples) == 0 {
+		// Such a test can rely on Words to keep the tools away from other things.
+		v.vocabulary.focusOnGiven()
+	}
 	c.probeVariations(t, v, seeds, c.scaled(maxVariations))
-	// Variations reach things that no call names yet, such as a backup file that one has created.
-	v.vocabulary.focusOnUnnamed(c.probes)
-	c.probeVariations(t, v, seeds, c.scaled(maxFollowUps))
+	if len(examples) > 0 {
+		// Variations reach things that no call names yet, such as a new backup file.
+		v.vocabulary.focusOnUnnamed(c.probes)
+		c.probeVariations(t, v, seeds, c.scaled(maxFollowUps))
+	}
 	c.probes = withoutNonsense(c.probes, c.freshState)
 	sortByNovelty(c.probes)
 

@@ -18,19 +18,16 @@ import (
 func noteKey(name string) string  { return "notes/" + path.Clean(name) }
 func aliasKey(name string) string { return "aliases/" + path.Clean(name) }
 
-// aliasNote has spaces, because Check would find a name of one word in the state, and write to it.
-func aliasNote(name string) string { return "alias of " + path.Clean(name) }
-
 var writeNote = newTool("write", func(in writeArgs) plan.Call { return plan.Writes(noteKey(in.Name)) },
 	func(n *notes, in writeArgs) string { n.set(in.Name, in.Text); return "done" })
 
 // aliasTools have a tool copy, which reads a note by its alias.
 func aliasTools(aliasIsSafe bool, reads func(alias, note string) plan.Call) func(*notes) ([]*tool.Tool, error) {
 	return func(n *notes) ([]*tool.Tool, error) {
-		target := func(name string) string { return cmp.Or(n.get(aliasNote(name)), name) }
+		target := func(name string) string { return cmp.Or(n.get(aliasKey(name)), name) }
 		alias, err1 := newTool("alias", func(in moveArgs) plan.Call {
 			return plan.Call{ConcurrencySafe: aliasIsSafe, Claims: []plan.Claim{{Key: aliasKey(in.From)}}}
-		}, func(n *notes, in moveArgs) string { n.set(aliasNote(in.From), in.To); return "done" })(n)
+		}, func(n *notes, in moveArgs) string { n.set(aliasKey(in.From), in.To); return "done" })(n)
 		copyNote, err2 := newTool("copy", func(in moveArgs) plan.Call {
 			return plan.Join(reads(aliasKey(in.From), noteKey(target(in.From))), plan.Writes(noteKey(in.To)))
 		}, func(n *notes, in moveArgs) string { n.set(in.To, n.get(target(in.From))); return n.get(in.To) })(n)

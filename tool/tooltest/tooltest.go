@@ -36,6 +36,9 @@ type World[W any] struct {
 	// Examples are calls that succeed in a fresh world, or after the examples before them. One for
 	// each tool is usually enough. Write them in the test, or take them from recorded responses
 	// with [tool.ParseCalls]. The first 20 different examples of each tool are used.
+	//
+	// With examples, the test also takes arguments from results and from the state. Without any,
+	// texts come only from the schemas, Words and Values, in several spellings.
 	Examples []tool.Call
 
 	// Spellings returns other ways to write a text that mean the same to the tools, such as the

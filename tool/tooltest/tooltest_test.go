@@ -100,11 +100,11 @@ func TestFindsWrongClaims(t *testing.T) {
 // Two calls that add to the same number give the same results in any order, unless they overlap.
 func TestFindsCallsThatMustNotOverlap(t *testing.T) {
 	text := failure(t, newTool("add", free, func(n *notes, _ struct{}) string {
-		sum := n.get("the sum") // Check would find a name of one word in the state, and read it.
+		sum := n.get("sum")
 		for range 100 {
 			runtime.Gosched()
 		}
-		n.set("the sum", sum+"1")
+		n.set("sum", sum+"1")
 		return "done"
 	}))
 	assert.Contains(t, text, " together with ")

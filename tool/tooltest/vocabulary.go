@@ -84,6 +84,9 @@ func (v *vocabulary) addArgument(name string, value any) {
 	}
 }
 
+// focusOnGiven offers from now on no word that is only in the state or in a result.
+func (v *vocabulary) focusOnGiven() { v.terms = filter(v.terms, (*term).isGiven) }
+
 // focusOnUnnamed offers from now on only the words near changes that are in no call's arguments.
 func (v *vocabulary) focusOnUnnamed(probes []*probe) {
 	var arguments []string
@@ -107,6 +110,9 @@ func (v *vocabulary) focusOnUnnamed(probes []*probe) {
 	v.terms = distinct(unnamed)
 }
 
+// isGiven reports whether the term is among World.Words or the arguments of the examples.
+func (t *term) isGiven() bool { return t.listed || len(t.arguments) > 0 }
+
 // isName reports whether the term seems to name something, unlike a free text.
 func (t *term) isName() bool { return t.listed || len(t.neighbours) > 0 }
 
@@ -125,7 +131,7 @@ func (v *vocabulary) similar(argument, value string) []string {
 // guesses returns values for an argument that an example does not have.
 func (v *vocabulary) guesses(argument string) []string {
 	return v.best(maxForName, func(t *term) int {
-		if len(t.arguments) == 0 && !t.listed {
+		if !t.isGiven() {
 			return 0
 		}
 		return 1 + points(4, slices.Contains(t.arguments, argument)) + points(2, len(t.neighbours) > 0)
@@ -150,11 +156,10 @@ func (v *vocabulary) best(limit int, score func(*term) int) []string {
 func (t *term) likeness(argument string, original *term) int {
 	sameArgument := slices.Contains(t.arguments, argument)
 	bothListed := t.listed && original.listed
-	fromUser := t.listed || len(t.arguments) > 0
 	switch {
 	case t == original:
 		return 0
-	case !fromUser && leadsOutside(t.text):
+	case !t.isGiven() && leadsOutside(t.text):
 		return 0
 	case t.origin != nil && (t.origin.shape == original.shape || t.origin.listed && original.listed):
 		return 5
