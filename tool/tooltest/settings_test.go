@@ -190,6 +190,21 @@ func TestWideClaimsAreOnlyHints(t *testing.T) {
 func TestPropertyFindsAMistake(t *testing.T) {
 	k := newKit(t, titleAsRead, "get_ticket", "set_title")
 	setFlag(t, "rapid.checks", 1000)
-	report := failing.Report(t, func(t testing.TB) { rapid.Check(t, tooltest.Property(k.world, k.tools)) })
+	report := failing.Report(t, func(t testing.TB) { rapid.Check(t, tooltest.Property(t, k.world, k.tools)) })
 	assert.Contains(t, report, "claims too little")
+}
+
+// The fuzzer kills a process that needs more than 10 seconds for one input.
+func TestTheFirstInputOfPropertyNeedsOnlyThreeWorlds(t *testing.T) {
+	k := newKit(t, mistake{}, "get_ticket", "set_title")
+	worlds := 0
+	k.world.New = func() (*desk, error) {
+		worlds++
+		return newDesk()
+	}
+	property := tooltest.Property(t, k.world, k.tools)
+	worlds = 0
+	rapid.MakeFuzz(property)(t, []byte(strings.Repeat("seed input.", 200)))
+	assert.Positive(t, worlds)
+	assert.LessOrEqual(t, worlds, 3)
 }

@@ -109,18 +109,19 @@ func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, e
 //
 //	func FuzzNotes(f *testing.F) {
 //		f.Add(bytes.Repeat([]byte("seed input."), 200)) // rapid skips inputs that are too short
-//		f.Fuzz(rapid.MakeFuzz(tooltest.Property(world, notesTools)))
+//		f.Fuzz(rapid.MakeFuzz(tooltest.Property(f, world, notesTools)))
 //	}
 //
 // Keep a test with Check too: only that tries pairs, and reports tools that never succeed. The
-// fuzzer starts several processes, whose worlds must not share state. The first call in each runs
-// the examples and their variations. The function is not safe for concurrent use.
-func Property[W any](world World[W], tools func(w W) ([]*tool.Tool, error)) func(*rapid.T) {
-	var c *checker[W]
+// fuzzer starts several processes, whose worlds must not share state. The returned function is not
+// safe for concurrent use.
+//
+// Property runs the examples and their variations before it returns, because the fuzzer allows only
+// 10 seconds for each input.
+func Property[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, error)) func(*rapid.T) {
+	t.Helper()
+	c := newChecker(t, world, tools)
 	return func(t *rapid.T) {
-		if c == nil {
-			c = newChecker(t, world, tools)
-		}
 		f := c.tryRandomMessage(t)
 		if f.found() {
 			t.Fatalf("%s", f.report)

@@ -33,8 +33,9 @@ func Check[W any](t testing.TB, world tooltest.World[W], host func(W) (adapter.C
 }
 
 // Property is [tooltest.Property] for the declarations and tools that host returns.
-func Property[W any](world tooltest.World[W], host func(W) (adapter.Config, []adapter.Tool, error)) func(*rapid.T) {
-	return tooltest.Property(withValidNames(world), toolsOf(host))
+func Property[W any](t testing.TB, world tooltest.World[W], host func(W) (adapter.Config, []adapter.Tool, error)) func(*rapid.T) {
+	t.Helper()
+	return tooltest.Property(t, withValidNames(world), toolsOf(host))
 }
 
 func toolsOf[W any](host func(W) (adapter.Config, []adapter.Tool, error)) func(W) ([]*tool.Tool, error) {

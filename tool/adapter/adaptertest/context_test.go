@@ -113,6 +113,6 @@ func TestASwallowedErrorOfCheckClaimsIsReported(t *testing.T) {
 	assert.Contains(t, report, `add plan.Writes("log")`)
 	assert.NotContains(t, report, "call 2")
 
-	report = failing.Report(t, func(t testing.TB) { rapid.Check(t, adaptertest.Property(project(), host)) })
+	report = failing.Report(t, func(t testing.TB) { rapid.Check(t, adaptertest.Property(t, project(), host)) })
 	assert.Contains(t, report, `add plan.Writes("log")`)
 }

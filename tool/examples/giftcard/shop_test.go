@@ -29,5 +29,5 @@ func TestDeclarations(t *testing.T) {
 
 func FuzzDeclarations(f *testing.F) {
 	f.Add(bytes.Repeat([]byte("seed input."), 200)) // rapid skips inputs that are too short
-	f.Fuzz(rapid.MakeFuzz(tooltest.Property(world, (*shop).tools)))
+	f.Fuzz(rapid.MakeFuzz(tooltest.Property(f, world, (*shop).tools)))
 }
