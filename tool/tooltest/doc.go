@@ -49,6 +49,11 @@
 // argument reach some dozens of records, and 64 at most. Effects that are neither in a result nor in
 // the digest, such as a sent mail, are not compared.
 //
+// A variation mostly changes one argument of an example. So a case that needs two arguments to fit,
+// such as a certain customer and a large amount, needs an example of its own. A state that takes
+// several calls to reach, such as two cancelled orders, is seldom tried. Put such records into the
+// fresh world.
+//
 // Some calls give the same results in either order, and go wrong only if they overlap at the wrong
 // instant. If that instant is a few instructions long, finding it takes luck. Run the test with
 // -race too, and call exec.CheckClaims in your storage layer, which needs no luck.

@@ -174,11 +174,19 @@ func (c *checker[W]) examples(t rapid.TB) []tool.Call {
 
 // findSequences finds examples that need earlier ones, as shipping an order needs its payment.
 func (c *checker[W]) findSequences(t rapid.TB, examples []tool.Call) {
+	t.Helper()
 	for i, r := range c.run(t, examples, oneByOne).results {
-		if c.probes[i].result.failed && !r.failed {
-			c.sequences = append(c.sequences, examples[:i+1])
-			c.noteResult(examples[i], c.world.Words, r)
+		alone := c.probes[i].result
+		if !alone.failed {
+			continue
 		}
+		if r.failed { // This is no error, because recordings contain calls that have failed.
+			t.Logf("tooltest: the example %s %s fails: %s",
+				examples[i].Name, examples[i].Arguments, alone.content)
+			continue
+		}
+		c.sequences = append(c.sequences, examples[:i+1])
+		c.noteResult(examples[i], c.world.Words, r)
 	}
 }
 

@@ -70,6 +70,7 @@ type pair struct {
 
 // tryPairs runs the most suspicious pairs of calls, taking the pairs of tools in turn.
 func (c *checker[W]) tryPairs(t rapid.TB) failure {
+	t.Helper()
 	working := filter(c.probes, (*probe).works)
 	frequency := map[string]int{}
 	byTool := map[string][]*probe{}

@@ -161,6 +161,15 @@ type logger struct {
 
 func (l *logger) Logf(format string, args ...any) { l.text += fmt.Sprintf(format+"\n", args...) }
 
+func TestAnExampleThatFailsIsLogged(t *testing.T) {
+	k := newKit(t, mistake{}, "get_ticket")
+	k.world.Examples = append(k.world.Examples, tool.Call{Name: "get_ticket", Arguments: `{"id":"T-999"}`})
+	log := &logger{TB: t}
+	k.check(log)
+	assert.Contains(t, log.text, `the example get_ticket {"id":"T-999"} fails`)
+	assert.Equal(t, 1, strings.Count(log.text, "the example"))
+}
+
 func TestWideClaimsAreOnlyHints(t *testing.T) {
 	logOf := func(m mistake, hints bool) string {
 		k := newKit(t, m, "get_ticket", "set_title")
