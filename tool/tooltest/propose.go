@@ -89,6 +89,10 @@ func proposeWrite(a, b *probe) string {
 			return proposeClaim(a, plan.Write, claim)
 		}
 	}
+	common, _ := a.commonChange(b)
+	if common.path != "" {
+		return "" // Both change something that has no key yet: see proposeCommonKey.
+	}
 	if a.writes() && len(writesOf(a.class)) == 0 && len(b.class.Claims) > 0 {
 		return proposeClaim(a, plan.Write, b.class.Claims[0])
 	}
