@@ -30,7 +30,8 @@
 //   - A project ends where a repository, worktree or submodule inside it begins. Its exclusive
 //     calls, and its reads of whole trees, do not conflict with what a Project in there does to its
 //     own files. Claims that name a path in the other project count as usual, and so does a
-//     declared write of a tree that contains it.
+//     declared write of a tree that contains it. A project never leaves out its own directory, even
+//     if that becomes a repository later.
 //   - A call from another scope that claims a tree above the project, such as a search of the
 //     parent directory, holds up the project only while it runs. While it waits, the project's
 //     calls pass it, so it may wait until all projects in that tree are idle at once.

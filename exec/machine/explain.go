@@ -35,6 +35,7 @@ func (d *Domain) Calls() ([]Status, error) {
 	if err != nil {
 		return nil, unusable(err)
 	}
+	q = slices.DeleteFunc(q, func(e *entry) bool { return e.Place == trialPlace })
 	// A call that starts has two entries for a moment.
 	q = slices.CompactFunc(q, func(a, b *entry) bool { return compare(a, b) == 0 })
 	var calls []Status

@@ -21,6 +21,7 @@ type entry struct {
 	// Older releases neither write nor read these.
 	Project    bool   `json:",omitempty"` // the scope is that of [Project]
 	Repository bool   `json:",omitempty"` // and it is the top of a repository
+	DirKey     string `json:",omitempty"` // the key that was passed to Project
 	Heartbeat  bool   `json:",omitempty"` // the process keeps setting the time of the file
 	Started    int64  `json:",omitempty"` // when it began to run, in Unix nanoseconds
 	Summary    string `json:",omitempty"`

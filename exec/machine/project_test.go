@@ -92,6 +92,7 @@ func TestConflictsAreMutualAndIndexed(t *testing.T) {
 		e.Call.Claims = rapid.SliceOfN(claims, 0, 2).Draw(t, "claims")
 		e.Project = len(e.Scope) == 1 && rapid.Bool().Draw(t, "project")
 		e.Repository = e.Project && rapid.Bool().Draw(t, "repository")
+		e.DirKey = keys.Draw(t, "directory")
 		return e
 	})
 	rapid.Check(t, func(t *rapid.T) {

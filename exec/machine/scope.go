@@ -23,6 +23,7 @@ func Project(dir, key string) Option {
 		d.template.Project = true
 		d.template.Repository = found
 		d.template.Dir = dir
+		d.template.DirKey = key
 	}
 }
 
@@ -132,7 +133,12 @@ func (e *entry) conflict(other *entry) (mine, theirs plan.Claim, found bool) {
 // does, because it can move or remove the repository.
 func (e *entry) stopsAt(inner *entry, c plan.Claim) bool {
 	isNested := e.Project && inner.Repository && slices.ContainsFunc(e.Scope, inner.liesBelow)
-	return isNested && inner.liesBelow(c.Key) && (c.Access == plan.Read || e.standsForAll(c))
+	if !isNested {
+		return false
+	}
+	// The inner repository can have been created around the directory of e, after e chose its scope.
+	worksInside := strings.HasPrefix(e.DirKey+"/", inner.Scope[0]+"/")
+	return !worksInside && inner.liesBelow(c.Key) && (c.Access == plan.Read || e.standsForAll(c))
 }
 
 // standsForAll reports whether a claim is the tree that an exclusive call has for other scopes.

@@ -20,6 +20,10 @@ const (
 	offset    = 1 // of the entry in its file: on Windows, the lock makes the first byte unreadable
 )
 
+// trialPlace is the place of an entry that only tests the directory. It is behind all calls, so it
+// blocks none.
+const trialPlace = math.MaxUint64
+
 // A store is the directory with the entries of all processes. It has no lock of its own, because a
 // process that was suspended with that lock would hold up all others.
 type store struct {
@@ -34,7 +38,7 @@ func (s *store) use(state string) (err error) {
 	if s.dir, err = filepath.Abs(filepath.Join(state, "domain")); err != nil {
 		return err
 	}
-	trial, err := s.add(entry{Place: math.MaxUint64}) // is behind all calls, so it blocks none
+	trial, err := s.add(entry{Place: trialPlace})
 	if err != nil {
 		return unusable(err)
 	}
