@@ -154,23 +154,24 @@ func TestPublishedServerInEveryPairOfForms(t *testing.T) {
 	}})
 	t.Cleanup(web.Close)
 	remote := serverEntry{url: web.URL, home: home, rules: `{"edit_file": {"writes": [{"path": "path"}]}}`}
-	names := []string{"--", "--url", "--config", "agent"}
-	startAll := func() []*formClient {
-		return []*formClient{
-			startForm(t, relayForm, local, stateDir, formOptions{}),
-			startForm(t, relayForm, remote, stateDir, formOptions{}),
-			startForm(t, configForm, local, stateDir, formOptions{}),
-			startForm(t, agentForm, local, stateDir, formOptions{}),
-		}
-	}
-	ones, twos, file := startAll(), startAll(), filepath.Join(home, "file")
-	for i := range ones {
-		for j := i; j < len(twos); j++ {
-			for _, path := range []string{file, "file", "~/file"} {
-				lost := lostEdits(t, file, path, ones[i], twos[j])
-				t.Logf("%s beside %s, with the path %s: %d of 200 edits are lost", names[i], names[j], path, lost)
-				assert.Zero(t, lost)
-			}
+	ways := []struct {
+		name   string
+		form   form
+		server serverEntry
+	}{{"--", relayForm, local}, {"--url", relayForm, remote}, {"--config", configForm, local}, {"agent", agentForm, local}}
+	file := filepath.Join(home, "file")
+	for i, first := range ways {
+		for _, second := range ways[i:] {
+			// Each pair has new processes, because an agent that is idle for minutes repeats its request.
+			t.Run(first.name+" beside "+second.name, func(t *testing.T) {
+				one := startForm(t, first.form, first.server, stateDir, formOptions{})
+				two := startForm(t, second.form, second.server, stateDir, formOptions{})
+				for _, path := range []string{file, "file", "~/file"} {
+					lost := lostEdits(t, file, path, one, two)
+					t.Logf("with the path %s: %d of 200 edits are lost", path, lost)
+					assert.Zero(t, lost)
+				}
+			})
 		}
 	}
 }
