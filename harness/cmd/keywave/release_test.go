@@ -70,6 +70,7 @@ var releasedLines = []struct {
 	{line: "--version", want: "keywave "},
 	{line: "run --dir . message.json --skip-dependents --no-domain", file: "new.txt"},
 	{line: "agent --help-all", want: "--max-steps"},
+	{line: "agent --version", want: "keywave "},
 	{line: "agent --yes --no-log --no-domain --allow make --overlap make Write.", want: "Done.", file: "new.txt"},
 	{line: "agent --yes --instructions key --admission waves --limit 2 --max-steps 9 Write.", want: "Done."},
 	{line: `agent --yes --api chat --request {"seed":1} --window 100000 --silence 1m Write.`, want: "Done."},
