@@ -147,18 +147,13 @@ func (c *connection) callUntilComplete(ctx context.Context, params sdk.CallToolP
 
 // awaitEnd keeps the claims of a change whose outcome is unknown, for at most [Server.CancelWait].
 func (s *server) awaitEnd(c *connection, t *sdk.Tool, a *answer) {
-	var serverGone <-chan struct{} = c.replaced
+	serverLife := c.current
 	if s.URL != "" { // it outlives the connection
-		serverGone = s.client.ctx.Done()
+		serverLife = s.client.ctx
 	}
-	if s.CancelWait > 0 {
-		s.Log.Info("a call may still run, so conflicting calls wait", "tool", t.Name, "limit", s.CancelWait)
-	}
-	select {
-	case <-a.awaited.Done():
-	case <-serverGone:
-	case <-time.After(s.CancelWait):
-	}
+	stop := context.AfterFunc(serverLife, a.end)
+	defer stop()
+	order.AwaitEnd(a.awaited, s.CancelWait, "a call of "+t.Name, s.logProblem)
 }
 
 // failureOf returns the failure with which keywave has answered in place of the server, or nil.

@@ -178,7 +178,7 @@ func (s *server) setConnected(c *connection, failure error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.conn != nil {
-		close(s.conn.replaced)
+		s.conn.retire()
 	}
 	s.conn, s.failure = c, failure
 	select {

@@ -35,7 +35,8 @@ type connection struct {
 	ctx context.Context // until it ends
 	end context.CancelCauseFunc
 
-	replaced chan struct{} // closed when there is another connection, or none
+	current context.Context // done when there is another connection, or none
+	retire  context.CancelFunc
 }
 
 // run connects to the server, again and again, until the Client is closed.
@@ -106,7 +107,8 @@ var errStateless = errors.New("it has no sessions")
 // open begins a session and reads the list of tools. The connection must also be closed after an
 // error.
 func (s *server) open(version string) (c *connection, err error) {
-	c = &connection{server: s, client: s.newClient(), replaced: make(chan struct{})}
+	c = &connection{server: s, client: s.newClient()}
+	c.current, c.retire = context.WithCancel(context.Background())
 	c.ctx, c.end = context.WithCancelCause(s.client.ctx)
 	defer time.AfterFunc(startTime, func() { c.end(fmt.Errorf("it has not answered within %v", startTime)) }).Stop()
 	transport, err := c.openTransport()

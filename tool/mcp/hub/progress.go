@@ -17,9 +17,9 @@ const maxProgress = 256
 type progress struct {
 	sent sync.WaitGroup
 
-	mu    sync.Mutex
-	queue chan sdk.ProgressNotificationParams // nil: nothing is sent
-	last  progressSource
+	mu     sync.Mutex
+	queue  chan sdk.ProgressNotificationParams // nil: nothing is sent
+	filter order.ProgressFilter
 }
 
 // start begins to send. With count, the notifications are numbered, because they have several
@@ -43,21 +43,12 @@ func (p *progress) start(ctx context.Context, r *sdk.CallToolRequest, count bool
 	})
 }
 
-// A progressSource is who has sent a notification for a call outside of programs.
-type progressSource int
-
-const (
-	nobody progressSource = iota
-	waitNotice
-	theServer
-)
-
 // forward sends the progress of a server.
 func (p *progress) forward(m *sdk.ProgressNotificationParams) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.last != waitNotice || m.Progress > order.NoticeProgress {
-		p.last = theServer
+	admitted := p.filter.Admit(m.Progress)
+	if admitted {
 		p.enqueue(*m)
 	}
 }
@@ -66,8 +57,8 @@ func (p *progress) forward(m *sdk.ProgressNotificationParams) {
 func (p *progress) notice(text string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.last == nobody {
-		p.last = waitNotice
+	admitted := p.filter.AdmitNotice()
+	if admitted {
 		p.enqueue(sdk.ProgressNotificationParams{Progress: order.NoticeProgress, Message: text})
 	}
 }

@@ -19,17 +19,20 @@ type call struct {
 	tool          claims.Tool
 	arguments     []byte
 	progressToken string // is set when the client has been told of a wait
+	progress      order.ProgressFilter
 
 	ticket    *order.Ticket
-	isRepeat  bool // it has the ticket of an earlier request, which has entered
-	placeKept bool // the ticket outlives the request
+	isRepeat  bool            // it has the ticket of an earlier request, which has entered
+	placeKept bool            // the ticket outlives the request
+	open      context.Context // is done when the request is closed
 	cancel    context.CancelFunc
 }
 
 // startCall gives a call its place, and sends it when that is due. The caller holds r.mu.
 func (r *relay) startCall(q *request, m link.Message) {
 	ctx, cancel := context.WithCancel(context.Background())
-	c := &call{name: link.Member[string](m.Params, "name"), arguments: link.Raw(m.Params, "arguments"), cancel: cancel}
+	c := &call{name: link.Member[string](m.Params, "name"), arguments: link.Raw(m.Params, "arguments")}
+	c.open, c.cancel = ctx, cancel
 	c.tool = r.claims.Tool(c.name, r.hints[c.name])
 	for _, response := range link.Member[map[string]jsontext.Value](m.Params, "inputResponses") {
 		r.addRoots(response)
@@ -98,7 +101,7 @@ func (r *relay) tellWait(q *request, m link.Message, text string) {
 			return false
 		}
 		q.call.progressToken = token
-		r.noticed[token] = true
-		return true
+		r.noticed[token] = q.call
+		return q.call.progress.AdmitNotice()
 	})
 }

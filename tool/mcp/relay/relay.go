@@ -42,7 +42,7 @@ type relay struct {
 	requests  map[string]*request // of the client, until they are answered
 	questions map[string]string   // the methods of the server's requests, until they are answered
 	hints     map[string]bool     // readOnlyHint, by the server's last list of tools
-	noticed   map[string]bool     // progress tokens of the calls that have said what they wait for
+	noticed   map[string]*call    // the calls that have said what they wait for, by progress token
 	kept      []*keptPlace
 	waiting   int // bytes of the calls that wait
 }
@@ -60,7 +60,7 @@ func (r *relay) run(parent context.Context, in io.Reader, out io.Writer) (err er
 	defer stop(nil)
 	defer context.AfterFunc(parent, func() { stop(context.Cause(parent)) })()
 	r.requests, r.questions = map[string]*request{}, map[string]string{}
-	r.hints, r.noticed = map[string]bool{}, map[string]bool{}
+	r.hints, r.noticed = map[string]bool{}, map[string]*call{}
 	r.progress = make(chan struct{}, 1)
 	r.toClient = newOutbox(client, out, func(err error) { dropClient(fmt.Errorf("write to the client: %w", err)) })
 	r.toServer = newOutbox(ctx, r.server, func(err error) { stop(fmt.Errorf("write to the server: %w", err)) })
@@ -151,7 +151,6 @@ func (r *relay) noteClient(m link.Message) (passes bool) {
 		r.giveUpPlaces(func(p *keptPlace) bool { return p.requestID == cancelled })
 		return true
 	}
-	q.unwanted = true
 	r.abandon(q)
 	return q.sent
 }
@@ -172,7 +171,8 @@ func (r *relay) noteServer(m link.Message) (passes bool) {
 		r.questions[m.ID] = m.Method
 	case m.Method == "notifications/progress" && len(r.noticed) > 0:
 		token := link.IDKey(link.Raw(m.Params, "progressToken"))
-		return !r.noticed[token] || link.Member[float64](m.Params, "progress") > order.NoticeProgress
+		c := r.noticed[token]
+		return c == nil || c.progress.Admit(link.Member[float64](m.Params, "progress"))
 	default:
 		delete(r.questions, m.Cancels())
 	}
@@ -188,7 +188,6 @@ func (r *relay) noteResponse(m link.Message) {
 	failure := link.FailureIn(link.Raw(m.Error, "data"))
 	switch {
 	case failure != nil && failure.Outcome == link.Unknown:
-		q.unwanted = true
 		r.abandon(q)
 		return
 	case q.method == "tools/list":

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/keywave-go/keywave/tool/mcp/internal/link"
+	"github.com/keywave-go/keywave/tool/mcp/internal/order"
 )
 
 // A request of the client is open until it is answered. If it is a call, it has its place in the
@@ -71,16 +72,23 @@ func (r *relay) watchQuestions(q *request) {
 	})
 }
 
-// abandon closes a request whose response may never come. A change keeps its claims for a while,
-// because servers often finish the work of a cancelled call without a word.
+// abandon closes a request whose response may never come. A change keeps its claims for a while.
 func (r *relay) abandon(q *request) {
+	if q.unwanted {
+		return
+	}
+	q.unwanted = true
 	if !q.mayBeChanging() {
 		r.close(q)
 		return
 	}
-	wait := r.config.cancelWait()
-	r.config.warn(fmt.Sprintf("call %d may still run, so conflicting calls wait for up to %v", q.call.ticket.Index()+1, wait))
-	r.after(q, wait, func() { r.close(q) })
+	subject := fmt.Sprintf("call %d", q.call.ticket.Index()+1)
+	r.tasks.Go(func() {
+		order.AwaitEnd(q.call.open, r.config.cancelWait(), subject, r.config.warn)
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.close(q)
+	})
 }
 
 // after calls f later, unless the request is sent or closed first, or already has a timer.

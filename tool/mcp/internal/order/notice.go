@@ -14,10 +14,6 @@ const (
 	warningDelay = 5 * time.Second // until the log names the other process
 )
 
-// NoticeProgress is the value of progress in the notice of a wait. The protocol wants each value to
-// be higher than the last, so the server's own are then passed on only if they are higher.
-const NoticeProgress = 0
-
 // startNotices needs Queue.mu.
 func (t *Ticket) startNotices() {
 	if tell := t.hold.Waits; t.notice == nil && tell != nil {
