@@ -30,6 +30,13 @@ func (c *Client) Call(ctx context.Context, params sdk.CallToolParams, progress f
 	if s == nil {
 		return nil, fmt.Errorf("there is no tool %q", params.Name)
 	}
+	if s.Transport != nil {
+		encoded, _ := json.Marshal(params)
+		if link.HasStandIn(encoded) {
+			return nil, fmt.Errorf("nothing was done, because the transport of the server %s "+
+				"cannot carry NaN or Infinity", s.Name)
+		}
+	}
 	params.Name, params.Meta = origin.Tool.Name, maps.Clone(params.Meta)
 	return s.forward(ctx, origin.Tool, &params, progress)
 }

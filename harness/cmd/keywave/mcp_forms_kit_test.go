@@ -74,8 +74,16 @@ type mockCall struct {
 		Arguments json.RawMessage
 		Meta      struct{ ProgressToken json.RawMessage } `json:"_meta"`
 	}
+	line   string
 	write  func(line string)
 	hangUp func()
+}
+
+// decode accepts NaN and -Infinity, as a server in Python does.
+func (c *mockCall) decode(line []byte) error {
+	c.line = string(line)
+	valid := strings.NewReplacer("NaN", "null", "-Infinity", "null").Replace(c.line)
+	return json.Unmarshal([]byte(valid), c)
 }
 
 func (c *mockCall) result(result string) {
@@ -112,9 +120,10 @@ func newMockServer(t *testing.T, overHTTP bool) *mockServer {
 
 func (s *mockServer) serveLines(conn net.Conn) {
 	defer conn.Close()
-	for lines := json.NewDecoder(conn); ; {
+	for lines := bufio.NewReader(conn); ; {
 		c := &mockCall{write: func(line string) { fmt.Fprintln(conn, line) }, hangUp: func() { conn.Close() }}
-		if lines.Decode(c) != nil {
+		line, err := lines.ReadBytes('\n')
+		if err != nil || c.decode(line) != nil {
 			return
 		}
 		s.handle(c)
@@ -127,7 +136,7 @@ func (s *mockServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	lines := make(chan string, 10)
 	c := &mockCall{write: func(line string) { lines <- line }, hangUp: hangUp}
 	body, _ := io.ReadAll(r.Body)
-	if json.Unmarshal(body, c) != nil || c.ID == nil {
+	if c.decode(body) != nil || c.ID == nil {
 		w.WriteHeader(http.StatusAccepted)
 		return
 	}

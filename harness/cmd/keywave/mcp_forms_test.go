@@ -151,9 +151,29 @@ var formScenarios = []struct {
 		s.nextCall().result(`{"content":[{"type":"text","text":"finished"}],"structuredContent":{"mean":NaN}}`)
 		s.gets(s.client, "finished")
 	}},
+	{name: "a call with NaN arrives unchanged", forms: formsWithClient, run: func(s formTrial) {
+		const arguments = `{"path":NaN,"a":[-Infinity,"NaN"]}`
+		s.client.send("save " + arguments)
+		call := s.nextCall()
+		assert.Contains(s, call.line, arguments)
+		s.other.send(`save {"path":"f"}`) // it waits, because NaN names no file
+		s.noCall()
+		s.finish(s.client, call)
+		s.finish(s.other, s.nextCall())
+	}},
 	{name: "an id is never rounded", forms: formsWithClient, run: func(s formTrial) {
-		fmt.Fprintln(s.client.input, `{"jsonrpc":"2.0","id":9007199254740993,"method":"ping"}`)
-		s.gets(s.client, `"id":9007199254740993`)
+		for _, id := range []string{"9007199254740993", "-123456789012345678901234567890", "1.5", "1e-7"} {
+			fmt.Fprintf(s.client.input, `{"jsonrpc":"2.0","id":%s,"method":"ping"}`+"\n", id)
+			assert.Contains(s, receiveSoon(s.T, s.client.received), `"id":`+id+`,"result"`)
+		}
+	}},
+	{name: "a cancellation tells close ids apart", forms: formsWithClient, options: &formOptions{}, run: func(s formTrial) {
+		const call = `{"jsonrpc":"2.0","id":%s,"method":"tools/call","params":{"name":%q}}` + "\n"
+		fmt.Fprintf(s.client.input, call, "900.5", s.client.toolName("look"))
+		s.nextCall()
+		fmt.Fprintf(s.client.input, call, "900", s.client.toolName("change"))
+		fmt.Fprintln(s.client.input, `{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":900.5}}`)
+		s.nextCall().answer("finished")
 	}},
 	{name: "bad lines of the client get errors", forms: formsWithClient, run: func(s formTrial) {
 		for line, want := range map[string]string{

@@ -86,6 +86,10 @@ var stringOrNaN = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|NaN|-?Infinity`)
 
 // withoutNaN replaces the numbers that Python writes and reads although JSON does not have them.
 func withoutNaN(object []byte) []byte {
+	return replaceNaN(object, func([]byte) []byte { return []byte("null") })
+}
+
+func replaceNaN(object []byte, replacement func(number []byte) []byte) []byte {
 	if !bytes.Contains(object, []byte("NaN")) && !bytes.Contains(object, []byte("Infinity")) {
 		return object
 	}
@@ -93,7 +97,7 @@ func withoutNaN(object []byte) []byte {
 		if match[0] == '"' {
 			return match
 		}
-		return []byte("null")
+		return replacement(match)
 	})
 }
 

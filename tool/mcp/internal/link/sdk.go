@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"io"
-	"strconv"
 	"sync"
 
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
@@ -67,11 +66,11 @@ func (c *sdkConnection) decode(m Message) jsonrpc.Message {
 	if err != nil && m.IsResponse() { // the rest of a result is still worth having
 		decoded, err = jsonrpc.DecodeMessage(withoutNaN(m.Line))
 	}
-	if err == nil && hasRoundedID(decoded, m) {
-		const cause = "its id must be a text, or a whole number of up to 15 digits"
-		refusal := Failure{Outcome: NotRun, Cause: cause, Code: CodeInvalid}
-		c.reader.Reply(refusal.Line(m.ID))
-		return nil
+	if err != nil && m.IsCall() { // null in place of NaN would make it another call
+		decoded, err = jsonrpc.DecodeMessage(protectNaN(m.Line))
+	}
+	if request, ok := decoded.(*jsonrpc.Request); ok {
+		protectIDs(request, m)
 	}
 	if err == nil {
 		return decoded
@@ -83,16 +82,6 @@ func (c *sdkConnection) decode(m Message) jsonrpc.Message {
 	}
 	decoded, _ = jsonrpc.DecodeMessage(replacement.Line)
 	return decoded
-}
-
-// hasRoundedID reports whether the SDK would answer a request with the id of another one.
-func hasRoundedID(decoded jsonrpc.Message, m Message) bool {
-	request, isRequest := decoded.(*jsonrpc.Request)
-	if !isRequest {
-		return false
-	}
-	number, isNumber := request.ID.Raw().(int64)
-	return isNumber && strconv.FormatInt(number, 10) != m.ID
 }
 
 func (c *sdkConnection) Read(ctx context.Context) (jsonrpc.Message, error) {
@@ -111,6 +100,7 @@ func (c *sdkConnection) Write(ctx context.Context, m jsonrpc.Message) error {
 	if err != nil {
 		return err
 	}
+	line = restoreNumbers(line)
 	return c.writeLine(ctx, append(line, '\n'))
 }
 
