@@ -15,6 +15,8 @@ func start(cmd *exec.Cmd, _ Mode) (processes, error) {
 	return processes{cmd.Process}, err
 }
 
+func (p processes) passOn(signal os.Signal) error { return p.command.Signal(signal) }
+
 func (p processes) terminate()        { p.kill() }
 func (p processes) kill()             { p.command.Kill() }
 func (p processes) release()          {}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"testing"
 	"time"
 
@@ -28,6 +29,14 @@ func TestMain(m *testing.M) {
 	case "stay":
 		fmt.Println("ready")
 		time.Sleep(2 * patience)
+	case "print type of standard error":
+		info, _ := os.Stderr.Stat()
+		fmt.Print(info.Mode().Type())
+	case "await interrupt":
+		interrupts := make(chan os.Signal, 1)
+		signal.Notify(interrupts, os.Interrupt) // tests in the background inherit that it is ignored
+		fmt.Println("ready")
+		<-interrupts
 	case "wait for child":
 		withOutput(play("stay")).Run()
 	case "leave child":

@@ -45,6 +45,16 @@ func (p processes) release() {
 func (p processes) terminate() { p.signal(syscall.SIGTERM) }
 func (p processes) kill()      { p.signal(syscall.SIGKILL) }
 
+// passOn sends the signals of a terminal to the whole process group, as the terminal would. A
+// launcher such as a shell script relies on that, and does not pass them to its child.
+func (p processes) passOn(signal os.Signal) error {
+	fromTerminal := signal == syscall.SIGINT || signal == syscall.SIGQUIT || signal == syscall.SIGHUP
+	if fromTerminal && p.mode == Detached {
+		return syscall.Kill(-p.command.Pid, signal.(syscall.Signal))
+	}
+	return p.command.Signal(signal)
+}
+
 func (p processes) signal(signal syscall.Signal) {
 	if p.mode == Attached {
 		p.command.Signal(signal)

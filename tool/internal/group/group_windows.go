@@ -3,6 +3,7 @@ package group
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"syscall"
@@ -22,6 +23,7 @@ func start(cmd *exec.Cmd, mode Mode) (processes, error) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{CreationFlags: windows.CREATE_SUSPENDED}
 	if mode == Detached {
 		cmd.SysProcAttr.CreationFlags |= windows.CREATE_NO_WINDOW // a hidden console of its own
+		cmd.Stderr = pipeIfConsole(cmd.Stderr)
 	}
 	if err := prepareBatchFile(cmd); err != nil {
 		return processes{}, err
@@ -41,6 +43,20 @@ func start(cmd *exec.Cmd, mode Mode) (processes, error) {
 		return processes{}, fmt.Errorf("start %s in a job object: %w", cmd.Path, err)
 	}
 	return processes{command: cmd.Process, job: job}, nil
+}
+
+// pipeIfConsole hides that a console is a file, so that package exec copies to it through a pipe.
+// What a command with a console of its own writes to the handle of ours is never shown.
+func pipeIfConsole(w io.Writer) io.Writer {
+	file, ok := w.(*os.File)
+	if !ok {
+		return w
+	}
+	info, err := file.Stat()
+	if err != nil || info.Mode()&os.ModeCharDevice == 0 {
+		return w
+	}
+	return struct{ io.Writer }{file}
 }
 
 // jobLimits lets no process leave the job: the children of Git's bash leave it wherever they may.
@@ -86,6 +102,8 @@ func resumeIn(job windows.Handle, process *os.Process) error {
 	})
 	return errors.Join(errHandle, err)
 }
+
+func (p processes) passOn(os.Signal) error { return errors.ErrUnsupported }
 
 func (p processes) terminate() { p.kill() }
 

@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// killFunctions defines kill_session for the scripts that act when this process cannot. It kills
-// the process groups of a session. Without Linux's /proc no usual program lists those (the pkill of
+// killFunctions defines kill_sessions for the scripts that act when this process cannot. It kills
+// the process groups of sessions. Without Linux's /proc no usual program lists those (the pkill of
 // macOS has no -s, and its ps shows every session as 0), so it takes the groups of all descendants.
 const killFunctions = `
 	groups_in_session() {
@@ -36,11 +36,14 @@ const killFunctions = `
 				} while (added)
 			}'
 	}
-	kill_session() {
-		kill -s STOP -- "-$1" # it must do no more work, but its children must keep their parent
+	kill_sessions() {
+		# They must do no work during the search, but their children must keep their parents.
+		for session in "$@"; do kill -s STOP -- "-$session"; done
 		list=groups_of_descendants
 		[ -r /proc/self/stat ] && list=groups_in_session
-		for member in $($list "$1") "$1"; do kill -s KILL -- "-$member"; done
+		for session in "$@"; do
+			for member in $($list "$session") "$session"; do kill -s KILL -- "-$member"; done
+		done
 	}
 `
 
@@ -60,7 +63,7 @@ var guard = sync.OnceValues(func() (*os.File, error) {
 			-*" $group "*) groups="${groups%% $group *} ${groups#* $group }" ;;
 			esac
 		done
-		for group in $groups; do kill_session "$group"; done`)
+		kill_sessions $groups`)
 	cmd.Stdin, cmd.Env, cmd.Dir = r, []string{}, "/"
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // or Ctrl+C would end it first
 	return w, cmd.Start()                                // the system closes w when this process ends

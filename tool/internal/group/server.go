@@ -71,8 +71,16 @@ func (s *Server) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// Signal sends a signal to the server itself, where the system can.
-func (s *Server) Signal(signal os.Signal) { s.cmd.Process.Signal(signal) }
+// Signal passes on a signal that this process has got. Windows cannot send signals, so there it
+// begins to end the server as End does.
+func (s *Server) Signal(signal os.Signal) {
+	s.group.ifOpen(func() {
+		err := s.group.processes.passOn(signal)
+		if errors.Is(err, errors.ErrUnsupported) {
+			go s.End()
+		}
+	})
+}
 
 // Exited is closed when the server has exited and its standard error has been copied.
 func (s *Server) Exited() <-chan struct{} { return s.exited }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"strconv"
+	"strings"
 	"syscall"
 )
 
@@ -18,10 +19,17 @@ func allProcesses() (pids []int) {
 	return pids
 }
 
+// isZombie reports whether a process has ended. The state Z alone says that only of its first thread.
 func isZombie(pid int) bool {
 	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	afterName := stat[bytes.LastIndexByte(stat, ')')+1:]
-	return bytes.HasPrefix(afterName, []byte(" Z"))
+	fields := strings.Fields(string(afterName))
+	const state, threads = 0, 17
+	if len(fields) <= threads {
+		return false
+	}
+	count, _ := strconv.Atoi(fields[threads])
+	return fields[state] == "Z" && count <= 1
 }
 
 // dieWithParent passes on SIGKILL, which cannot be caught.

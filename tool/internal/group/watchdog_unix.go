@@ -15,7 +15,7 @@ import (
 const watchdog = killFunctions + `
 	read -r group || exit 0
 	while read -r -t "$1" line; do [ "$line" = end ] && exit 0; done
-	kill_session "$group"
+	kill_sessions "$group"
 	exit 1`
 
 // StartWatched starts a detached command, and kills it if this process is stopped for the time

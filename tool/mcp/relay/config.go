@@ -35,7 +35,7 @@ type Config struct {
 	// the standard error of this process.
 	Command []string
 
-	// Signals are passed on to the Command. It can be nil.
+	// Signals are passed on to the Command; on Windows, each one ends it. It can be nil.
 	Signals <-chan os.Signal
 
 	URL    string

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"github.com/keywave-go/keywave/tool/internal/group"
@@ -25,12 +26,17 @@ type Process struct{ *group.Server }
 // Start starts a server. The programs that it starts end with it, or they could write after their
 // claims are gone.
 func Start(cmd *exec.Cmd) (Process, error) {
-	mode := group.Detached
-	if program := filepath.Base(cmd.Path); program == "ssh" || program == "sudo" {
-		mode = group.Attached // these ask for a password on the terminal
-	}
-	server, err := group.StartServer(cmd, mode)
+	server, err := group.StartServer(cmd, modeOf(cmd.Path))
 	return Process{server}, err
+}
+
+// modeOf leaves the terminal to the programs that ask for a password on it.
+func modeOf(path string) group.Mode {
+	program := strings.TrimSuffix(strings.ToLower(filepath.Base(path)), ".exe")
+	if program == "ssh" || program == "sudo" {
+		return group.Attached
+	}
+	return group.Detached
 }
 
 // Write returns io.EOF if the server has ended, because End says more than a broken pipe.
