@@ -68,7 +68,7 @@ func drawProgram(t *rapid.T) string {
 
 // judgesScripts checks that no script causes a panic or hides a dangerous command. It runs none.
 func judgesScripts(root *keys.Root) func(*rapid.T) {
-	rules := []Option{Allow("make", "git", "sed", "cat", "sort -o", "find"), Overlap("make")}
+	rules := []Option{Allow("make", "git", "sed", "sort -o", "find"), Overlap("make")} // cat would read anywhere
 	return func(t *rapid.T) {
 		script := "x=src/main.go; " + generate(t, "SCRIPT", 7)
 		if rapid.Bool().Draw(t, "without x") { // rules apply only to scripts that set no variable
