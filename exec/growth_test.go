@@ -1,6 +1,7 @@
 package exec_test
 
 import (
+	"context"
 	"fmt"
 	"runtime"
 	"slices"
@@ -99,5 +100,16 @@ func TestAWaitCostsTheSameBesideManySessions(t *testing.T) {
 			return bytesAllocatedBy(func() { w(t.Context(), slices.Repeat([]work{agent}, 20), exec.In(exec.NewDomain())) })
 		}
 		assert.Less(t, cost(500)/cost(1), 2.0)
+	})
+}
+
+func TestAGateForgetsItsLookups(t *testing.T) {
+	g := newGate(t)
+	assertKeepsNoMemory(t, func(n int) {
+		for range n {
+			p := g.ReserveContext("get", func(context.Context) (plan.Call, error) { return plan.Reads("a"), nil })
+			enter(t, p)
+			p.Leave()
+		}
 	})
 }

@@ -2,6 +2,7 @@ package exec_test
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -124,5 +125,74 @@ func TestASlowObserverStarvesNoCall(t *testing.T) {
 		assert.NoError(t, w.one(ctx, write, domain, slowLog))
 		cancel()
 		others.Wait()
+	})
+}
+
+// When the call has a place at last, another lane has taken the group's permit.
+func TestE16ACallGivesAPlaceBackIfItsGroupIsFull(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		group := semaphore.NewWeighted(1)
+		g := newGate(t, exec.Limit(2), exec.Group(group, "search"))
+		leaving := reserve(g, plan.Free())
+		enter(t, leaving)
+		enter(t, reserve(g, plan.Free()))
+		go g.Reserve("search", plan.Free).Enter(t.Context())
+		synctest.Wait()
+		require.True(t, group.TryAcquire(1))
+		leaving.Leave()
+		synctest.Wait()
+		assert.NoError(t, entersSoon(t, reserve(g, plan.Free())))
+	})
+}
+
+// In a changing domain, a call waits for each of the blocks for a minute.
+type changing struct {
+	exec.Lease
+	blocks []exec.Block
+	since  time.Time
+}
+
+func (c changing) Enqueue(r exec.Request) (exec.Lease, error) {
+	lease, err := exec.NewDomain().Enqueue(r)
+	return changing{lease, c.blocks, time.Now()}, err
+}
+
+func (c changing) Blocked() (exec.Block, bool) {
+	return c.blocks[min(int(time.Since(c.since).Minutes()), len(c.blocks)-1)], true
+}
+
+func (c changing) Wait(ctx context.Context) error {
+	return sleep(ctx, time.Duration(len(c.blocks))*time.Minute)
+}
+
+func TestE14AnObserverFollowsAWaitToTheCommit(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		blocks := []exec.Block{{Problem: "down"}, {Process: 1}, {Detail: "local"}, {Process: 2}}
+		var seen []exec.Block
+		var steps []exec.Step
+		observe := exec.Observe(func(e exec.Event) {
+			if e.Wait.For == exec.WaitDomain {
+				seen = append(seen, e.Wait.Block)
+			}
+			steps = append(steps, e.Step)
+		})
+		require.NoError(t, w.one(t.Context(), work{body: takes(0)}, exec.In(changing{blocks: blocks}), observe))
+		assert.Equal(t, blocks, seen)
+		assert.Equal(t, []exec.Step{exec.Submitted, exec.Waiting, exec.Started, exec.Settled, exec.Committed}, slices.Compact(steps))
+	})
+}
+
+func TestE15AnExclusiveCallOutdatesAFreeOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, class := newGate(t), plan.Free()
+		first, swap := reserve(g, plan.Writes("a")), reserve(g, plan.Call{})
+		enter(t, first)
+		first.Leave()
+		enter(t, swap) // from here on, the gate tracks single claims
+		g.Reserve("changes", func() plan.Call { return class })
+		last := reserve(g, plan.Writes("target"))
+		class = plan.Reads("target")
+		swap.Leave()
+		assert.ErrorIs(t, entersSoon(t, last), context.DeadlineExceeded)
 	})
 }

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -168,5 +170,15 @@ func TestOutdatedLookupsAreRepeatedTogether(t *testing.T) {
 		require.NoError(t, errors.Join(w(t.Context(), message, exec.In(exec.NewDomain()))...))
 		assert.LessOrEqual(t, int(s.queries.Load()), 24)
 		assert.LessOrEqual(t, time.Since(start), 5*time.Second)
+	})
+}
+
+func TestTheLimitBoundsTheLookupsOfALane(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var g gauge
+		query := g.count(takes(time.Second))
+		call := work{body: takes(0), lookup: func(ctx context.Context) (plan.Call, error) { return plan.Free(), query(ctx) }}
+		require.NoError(t, errors.Join(inLane(t.Context(), slices.Repeat([]work{call}, 9), exec.Limit(3))...))
+		assert.Equal(t, 3, g.peak)
 	})
 }

@@ -2,6 +2,7 @@ package exec_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -71,5 +72,48 @@ func TestALateCallThatNobodyHasPassedRuns(t *testing.T) {
 		g.Reserve("unrelated", plan.Free)
 		_, err = late.Enter(t.Context())
 		assert.NoError(t, err)
+	})
+}
+
+func TestAfterResumeLaterCallsWaitForAPausedOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGate(t)
+		first, second := reserve(g, plan.Writes("a")), reserve(g, plan.Writes("a"))
+		first.Pause()
+		require.ErrorIs(t, entersSoon(t, second), exec.ErrPaused)
+		g.Resume()
+		assert.ErrorIs(t, entersSoon(t, second), context.DeadlineExceeded)
+	})
+}
+
+func TestE17ACallThatWaitsIsNotAbsent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		domain := exec.NewDomain()
+		other, err := domain.Enqueue(exec.Request{Call: plan.Writes("a")})
+		require.NoError(t, err)
+		time.AfterFunc(time.Hour, other.Release)
+		write := work{class: plan.Writes("a"), body: takes(0)}
+		slow := work{body: takes(0), lookup: func(ctx context.Context) (plan.Call, error) {
+			return write.class, sleep(ctx, time.Minute)
+		}}
+		assert.NoError(t, errors.Join(atGate(t.Context(), []work{slow, write, write}, exec.In(domain))...))
+	})
+}
+
+// The framework may hold the second call back because the first one takes its only worker.
+func TestE17AWaitInTheDomainUsesNoPatience(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		domain := exec.NewDomain()
+		other, err := domain.Enqueue(exec.Request{Call: plan.Writes("b")})
+		require.NoError(t, err)
+		time.AfterFunc(time.Hour, other.Release)
+		g, start := newGate(t, exec.In(domain)), time.Now()
+		first := reserve(g, plan.Writes("b"))
+		go func() {
+			enter(t, first)
+			first.Leave()
+		}()
+		overdue(t, g)
+		assert.Equal(t, time.Hour+10*time.Second, time.Since(start))
 	})
 }

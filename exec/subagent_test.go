@@ -154,6 +154,7 @@ func TestE13KeptPermitsDoNotDeadlock(t *testing.T) {
 				})
 			}
 			sessions.Wait()
+			assert.Zero(t, exec.WaitsInGraph(), "seed %d", seed)
 			assert.LessOrEqual(t, m.leaves[1].peak, 1, "seed %d", seed)
 			assert.LessOrEqual(t, m.leaves[2].peak, 2, "seed %d", seed)
 			assert.True(t, one.TryAcquire(1) && two.TryAcquire(2) && shared.TryAcquire(3), "seed %d", seed)
