@@ -91,7 +91,7 @@ func (h *holder) awaitLease(ctx context.Context, report func(Wait)) error {
 // moment, and among processes the call that is in the way can change.
 func (h *holder) reportBlocks(done <-chan struct{}, report func(Wait)) {
 	otherProcess := false
-	for pause := 50 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
 		select {
 		case <-done:
 			return

@@ -43,8 +43,9 @@
 // directory. [Domain.Calls] lists all calls, and [MaxWait] limits the wait. The Block can be out
 // of date by 30 ms for each process that waits.
 //
-// If a process ends, however it does, waiting calls get its claims in about 50 ms at most. If more
-// than five processes wait, that time is 10 ms for each of them.
+// If a process ends, however it does, the next call gets its claims in about 50 ms at most. If more
+// than five processes wait, that time is 10 ms for each of them. After a long wait, a call further
+// back can take up to a second to notice that the queue moves again.
 //
 // A suspended process keeps the claims of its running calls, so leases are never lost. Its waiting
 // calls are passed after three seconds, and get their places back when it continues.

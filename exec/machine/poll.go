@@ -13,6 +13,7 @@ const (
 	maxPause          = 50 * time.Millisecond
 	pausePerContender = 10 * time.Microsecond // a look takes time for each of them
 	pausePerProcess   = 10 * time.Millisecond // so all together look about 100 times a second
+	pausePerHandover  = 50 * time.Millisecond // for a process that is far from its turn
 )
 
 // A process sets the time of its files at an interval. If it stops, it counts as suspended. A wrong
@@ -104,7 +105,9 @@ func (d *Domain) followQueue(first *lease) {
 	}
 	d.ahead = ahead
 	waiting := q.processes(func(e *entry) bool { return !e.Runs })
-	d.longestPause = time.Duration(waiting) * pausePerProcess
+	forCrowd := time.Duration(waiting) * pausePerProcess
+	forDistance := time.Duration(ahead-1) * pausePerHandover // beat still looks every second
+	d.longestPause = max(forCrowd, forDistance)
 }
 
 // beat shows that this process is not suspended, and does what is too slow for each look.
