@@ -3,8 +3,8 @@ module github.com/keywave-go/keywave/harness/examples/shop
 go 1.26.1
 
 require (
-	github.com/keywave-go/keywave v0.0.0-20261225114239-5b26a7c82e90
-	github.com/keywave-go/keywave/harness/postgres v0.0.0-20261225114239-5b26a7c82e90
+	github.com/keywave-go/keywave v0.0.0-20261225121209-52e063184cfa
+	github.com/keywave-go/keywave/harness/postgres v0.0.0-20261225121209-52e063184cfa
 	github.com/stretchr/testify v1.11.1
 	modernc.org/sqlite v1.61.1
 )

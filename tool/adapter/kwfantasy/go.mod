@@ -4,7 +4,7 @@ go 1.26.6
 
 require (
 	charm.land/fantasy v0.41.2
-	github.com/keywave-go/keywave v0.0.0-20261225114239-5b26a7c82e90
+	github.com/keywave-go/keywave v0.0.0-20261225121209-52e063184cfa
 	github.com/stretchr/testify v1.12.0
 )
 

@@ -4,7 +4,7 @@ go 1.26.1
 
 require (
 	github.com/cenkalti/backoff/v5 v5.0.3
-	github.com/keywave-go/keywave v0.0.0-20261225114239-5b26a7c82e90
+	github.com/keywave-go/keywave v0.0.0-20261225121209-52e063184cfa
 )
 
 require (
