@@ -88,6 +88,9 @@ var formScenarios = []struct {
 		}
 	}},
 	{name: "overlapping calls arrive in order", transport: "stdio", run: func(s formTrial) {
+		// The other client frees its last claim only after its answer, and calls that wait for another
+		// process have no order among themselves.
+		s.change(s.client)
 		var message []string
 		for i := range 10 { // the agent runs no more at once
 			message = append(message, fmt.Sprintf(`look {"n":%d}`, i))
