@@ -70,10 +70,11 @@ func (c *checker[W]) explain(t rapid.TB, calls []tool.Call, o order, want, got o
 			return failure{o, "calls cannot be repeated", notRepeatable + report(calls, want, again)}
 		}
 	}
-	advice := overlapHint
-	if o != together {
-		advice = c.hint(t, calls, got.classes)
+	hint := c.hint
+	if o == together {
+		hint = c.hintForOverlap
 	}
+	advice := hint(t, calls, got.classes)
 	return failure{o, "calls claim too little", claimsTooLittle + report(calls, want, got) + advice}
 }
 
@@ -97,6 +98,21 @@ func (c *checker[W]) compareAndShrink(t rapid.TB, calls []tool.Call, rounds int)
 		if smaller.found() {
 			calls, f = fewer, smaller
 		}
+	}
+	return f
+}
+
+// tryMessage is compareAndShrink for a search. It leaves a failure that needs overlap to tryCrowds,
+// because other calls may go wrong when they swap. Such a failure repeats, and shows its cause.
+func (c *checker[W]) tryMessage(t rapid.TB, calls []tool.Call) failure {
+	rounds := 1
+	if c.overlapped.found() {
+		rounds = 0
+	}
+	f := c.compareAndShrink(t, calls, rounds)
+	if f.order == together {
+		c.overlapped = f
+		return failure{}
 	}
 	return f
 }

@@ -1,6 +1,7 @@
 package tooltest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -72,7 +73,7 @@ func (c *checker[W]) overtake(t rapid.TB) failure {
 				continue
 			}
 			tries++
-			f := c.compareAndShrink(t, []tool.Call{calls[d.earlier], calls[d.later], others[i]}, 1)
+			f := c.tryMessage(t, []tool.Call{calls[d.earlier], calls[d.later], others[i]})
 			if f.found() {
 				return f
 			}
@@ -87,6 +88,21 @@ func (c *checker[W]) hint(t rapid.TB, calls []tool.Call, classes []plan.Call) st
 		return fmt.Sprintf(dependenceHint, d.later+1, d.earlier+1, claims(d.before), claims(d.after),
 			calls[d.later].Name, calls[d.earlier].Name)
 	}
+	advice := propose(proposers, c.pairsForHint(t, calls, classes))
+	return cmp.Or(advice, commonKeyHint)
+}
+
+// hintForOverlap names the remedy for calls that go wrong only if they overlap. Two equal changes
+// of one thing do so too, if that has two keys.
+func (c *checker[W]) hintForOverlap(t rapid.TB, calls []tool.Call, classes []plan.Call) string {
+	sameChange := func(p pair) bool { return p.a.writes() && p.a.state == p.b.state }
+	pairs := filter(c.pairsForHint(t, calls, classes), sameChange)
+	advice := propose([]proposer{proposeBase, proposeSpelling}, pairs)
+	return cmp.Or(advice, overlapHint)
+}
+
+// pairsForHint returns the pairs of calls that may overlap, first those that affect each other.
+func (c *checker[W]) pairsForHint(t rapid.TB, calls []tool.Call, classes []plan.Call) []pair {
 	probes := c.probesForHint(t, calls)
 	var likely, others []pair
 	for i, a := range probes {
@@ -101,14 +117,7 @@ func (c *checker[W]) hint(t rapid.TB, calls []tool.Call, classes []plan.Call) st
 			}
 		}
 	}
-	for _, propose := range proposers {
-		for _, p := range slices.Concat(likely, others) {
-			if hint := propose(p.a, p.b); hint != "" {
-				return hint
-			}
-		}
-	}
-	return "\nProposal: give what these calls share a key, and let them claim it with plan.Writes."
+	return slices.Concat(likely, others)
 }
 
 // probesForHint probes the calls of a message. A call that changes nothing by itself may need the

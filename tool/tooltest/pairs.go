@@ -93,7 +93,7 @@ func (c *checker[W]) tryPairs(t rapid.TB) failure {
 	all := interleave(lists)
 	tried := first(c.world.Pairs, all)
 	for _, p := range tried {
-		f := c.compareAndShrink(t, []tool.Call{p.a.call, p.b.call}, 1)
+		f := c.tryMessage(t, []tool.Call{p.a.call, p.b.call})
 		if f.found() {
 			return f
 		}
@@ -152,7 +152,7 @@ func (c *checker[W]) trySequences(t rapid.TB) failure {
 		}
 	}
 	for _, calls := range first(c.world.Pairs/4, messages) { // They take longer than pairs.
-		f := c.compareAndShrink(t, calls, 1)
+		f := c.tryMessage(t, calls)
 		if f.found() {
 			return f
 		}
@@ -166,6 +166,9 @@ const maxCrowd = 8
 // tryCrowds looks for a store that loses updates of different records. Such calls give the same
 // results in any order, so only concurrent runs show it.
 func (c *checker[W]) tryCrowds(t rapid.TB) failure {
+	if c.overlapped.found() {
+		return c.overlapped
+	}
 	working := filter(c.probes, (*probe).works)
 	for _, tested := range c.source.tools {
 		own := filter(working, func(p *probe) bool {

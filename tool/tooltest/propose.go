@@ -14,12 +14,28 @@ const overlapHint = `
 The calls go wrong only if they run concurrently, as with one file or one counter for all records.
 Proposal: lock that store, or let these tools claim one key for it, such as plan.Writes("store").`
 
+const commonKeyHint = `
+Proposal: give what these calls share a key, and let them claim it with plan.Writes.`
+
 // A proposer returns advice for two calls that depend on each other without a conflict, or "".
 type proposer func(a, b *probe) string
 
 // proposers go from the most specific cause to the most general one.
 var proposers = []proposer{
 	proposeBase, proposeSpelling, proposeTree, proposeWrite, proposeCommonKey, proposeRead,
+}
+
+// propose returns the advice of the first proposer that has one for any of the pairs, or "".
+func propose(candidates []proposer, pairs []pair) string {
+	for _, candidate := range candidates {
+		for _, p := range pairs {
+			advice := candidate(p.a, p.b)
+			if advice != "" {
+				return advice
+			}
+		}
+	}
+	return ""
 }
 
 const baseHint = `

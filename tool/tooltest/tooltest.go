@@ -144,6 +144,8 @@ type checker[W any] struct {
 	suspects  [][]tool.Call // messages in which a call has outgrown its first classification
 	unclaimed []tool.Call   // the first message in which exec.CheckClaims has failed
 
+	overlapped failure // see tryMessage
+
 	failed failure            // the last one
 	seen   map[string]failure // by message, so that rapid can reproduce a failure that needs luck
 }
