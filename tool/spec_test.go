@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"math/big"
 	"net/netip"
+	"sync"
 	"testing"
 	"time"
 
@@ -124,9 +125,16 @@ func TestRunGetsWhatClassifyHasKept(t *testing.T) {
 		Path string `json:"path"`
 		n    int
 	}
+	// A call is classified once more if another body returns just before it starts.
+	var started sync.WaitGroup
+	started.Add(2)
 	count := newTool(t, tool.Spec[*input, int]{Name: "count",
 		Classify: func(in *input) (plan.Call, error) { in.n++; return plan.Reads(in.Path), nil },
-		Run:      func(_ context.Context, in *input) (int, error) { return in.n, nil }})
+		Run: func(_ context.Context, in *input) (int, error) {
+			started.Done()
+			started.Wait()
+			return in.n, nil
+		}})
 	assert.JSONEq(t, `{"type":"object","properties":{"path":{"type":"string"}},"required":["path"],"additionalProperties":false}`, string(count.Parameters))
 	results := run(t, new(tool.Pipeline), newSet(t, count), call("count", `{"path":"a"}`), call("count", `{"path":"b"}`), call("count", `null`))
 	assert.Equal(t, []string{"2", "2"}, texts(results[:2]))
