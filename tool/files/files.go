@@ -134,34 +134,64 @@ func define[In any, Out interface{ text() string }](
 // what the call has claimed.
 type place struct {
 	keys.Path
-	err error
+	given string // the path as the call spells it
+	err   error
 }
 
 // find classifies a call that uses a path.
 func (w *workspace) find(at *place, path string, access plan.Access) (plan.Call, error) {
+	at.given = path
 	at.Path, at.err = w.root.Follow(path)
-	if at.err == nil && access == plan.Write {
-		return w.changes(at.Path)
-	}
-	if access == plan.Write && w.staysOutside(path, at.err) {
-		return plan.Writes(outsideKey(path)), nil
+	if access == plan.Write {
+		if at.err == nil {
+			return w.changes(at.Path)
+		}
+		if c, outside := w.changesOutside(*at); outside {
+			return c, nil
+		}
 	}
 	return plan.Call{ConcurrencySafe: true, Claims: at.Claims(access)}, at.err
 }
 
+// findName returns the place of a path without following a link at its end.
+func (w *workspace) findName(path string) place {
+	p, err := w.root.NoFollow(path)
+	return place{Path: p, given: path, err: err}
+}
+
+// changesOutside classifies a change that will fail because one of its paths stays outside of the
+// root, and reports whether that is so. If such a call ran alone, its failure would skip all later
+// changes of the message. It claims its paths inside, so that a later removal of those is skipped.
+func (w *workspace) changesOutside(places ...place) (c plan.Call, outside bool) {
+	c.ConcurrencySafe = true
+	for _, at := range places {
+		switch {
+		case at.err == nil:
+			c.Claims = append(c.Claims, at.Claims(plan.Write)...)
+		case w.staysOutside(at):
+			// No file has this key. It makes the call a change, whose failure skips a later command.
+			key := "outside/" + strings.TrimLeft(at.given, "/")
+			c.Claims = append(c.Claims, plan.Claim{Key: key, Access: plan.Write})
+			outside = true
+		default:
+			return plan.Call{}, false
+		}
+	}
+	return c, outside
+}
+
 // staysOutside reports whether a path has failed because it is spelled as one outside of the root.
-// Unlike with a link that leads out, no safe call can change that, so the call need not run alone.
-// If it did, its failure would skip all later changes of the message.
-func (w *workspace) staysOutside(path string, err error) bool {
+// Unlike with a link that leads out, no safe call can change that.
+func (w *workspace) staysOutside(at place) bool {
+	path := at.given
+	if first, _, _ := strings.Cut(filepath.ToSlash(path), "/"); first == "~" {
+		return true
+	}
 	if filepath.IsAbs(path) {
 		path, _ = filepath.Rel(w.root.Name(), path) // empty for another drive
 	}
-	return errors.Is(err, keys.ErrOutside) && !filepath.IsLocal(path)
+	return errors.Is(at.err, keys.ErrOutside) && !filepath.IsLocal(path)
 }
-
-// outsideKey returns a key that no file has. A call that writes it still counts as a change, so its
-// failure skips a later command that may need the file.
-func outsideKey(path string) string { return "outside/" + strings.TrimLeft(path, "/") }
 
 // changes classifies a call that creates, replaces or moves what is at the paths. With a file that
 // has several hard links it runs alone: a result says how many there are, and their paths are not

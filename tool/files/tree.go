@@ -48,13 +48,9 @@ func (v treeValue) text() string { return printable(v.Path) + ": " + v.done }
 // moves classifies a move. A link changes what other paths mean when it moves, and a directory can contain one: such a
 // call is exclusive.
 func (w *workspace) moves(in *moveArgs) (plan.Call, error) {
-	in.from.Path, in.from.err = w.root.NoFollow(in.From)
-	in.to.Path, in.to.err = w.root.NoFollow(in.To)
-	if in.from.err == nil && w.staysOutside(in.To, in.to.err) {
-		return failedMove(in.from.Path, in.To), nil
-	}
-	if in.to.err == nil && w.staysOutside(in.From, in.from.err) {
-		return failedMove(in.to.Path, in.From), nil
+	in.from, in.to = w.findName(in.From), w.findName(in.To)
+	if c, outside := w.changesOutside(in.from, in.to); outside {
+		return c, nil
 	}
 	if info, err := w.root.Lstat(in.from.Rel); err == nil && !info.Mode().IsRegular() {
 		return plan.Call{}, nil
@@ -63,14 +59,6 @@ func (w *workspace) moves(in *moveArgs) (plan.Call, error) {
 		return plan.Call{}, err
 	}
 	return w.changes(in.from.Path, in.to.Path)
-}
-
-// failedMove classifies a move into or out of the root. It claims the path inside, so that its
-// failure skips a later removal of that.
-func failedMove(inside keys.Path, outside string) plan.Call {
-	c := plan.Writes(outsideKey(outside))
-	c.Claims = append(c.Claims, inside.Claims(plan.Write)...)
-	return c
 }
 
 // movable returns what a call moves, or why it cannot be moved.
@@ -147,7 +135,10 @@ func (w *workspace) move(ctx context.Context, in *moveArgs) (v treeValue, err er
 }
 
 func (w *workspace) removes(in *removeArgs) (plan.Call, error) {
-	in.at.Path, in.at.err = w.root.NoFollow(in.Path)
+	in.at = w.findName(in.Path)
+	if c, outside := w.changesOutside(in.at); outside {
+		return c, nil
+	}
 	return plan.Call{ConcurrencySafe: true, Claims: in.at.Claims(plan.Write)}, in.at.err
 }
 

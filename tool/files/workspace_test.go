@@ -112,7 +112,9 @@ func TestThePartsOfARepositoryAreClaimed(t *testing.T) {
 func TestOnlyAFailedChangeSkipsLaterWrites(t *testing.T) {
 	w, p := newWorld(t), tool.Pipeline{SkipDependents: true}
 	for name, skips := range map[string]bool{"read": false, "list": false, "grep": false, "glob": false, "remove": true} {
-		results, err := p.Run(t.Context(), w.tools, []tool.Call{call(name, "path", "../x"), call("write", "path", name, "content", "")})
+		// With an invalid path the call fails, and conflicts with everything.
+		calls := []tool.Call{call(name, "path", "\x00"), call("write", "path", name, "content", "")}
+		results, err := p.Run(t.Context(), w.tools, calls)
 		require.NoError(t, err)
 		assert.True(t, results[0].IsError, name)
 		assert.Equal(t, !skips, w.exists(name), name)

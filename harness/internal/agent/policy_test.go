@@ -3,10 +3,12 @@ package agent
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -35,6 +37,7 @@ func hostWithFiles(t *testing.T, flags Flags) *Host {
 	flags.Model, flags.BaseURL = "m", "unused"
 	h, err := New(flags, Setup{Root: root, Out: screen.Output{Writer: io.Discard, Width: 80}})
 	require.NoError(t, err)
+	h.log.Store(session.OpenMemory())
 	return h
 }
 
@@ -146,5 +149,25 @@ func TestAMoveAcrossTheBoundarySkipsOnlyWhatDependsOnIt(t *testing.T) {
 			tool.Call{Name: "remove", Arguments: `{"path":"b"}`})
 		assert.Equal(t, []int{2}, asked, move)
 		assert.FileExists(t, "a")
+	}
+}
+
+func TestAChangeOutsideSkipsNoChangeInside(t *testing.T) {
+	for _, path := range []string{"../x", "~/x", filepath.ToSlash(t.TempDir())} {
+		for name, arguments := range map[string]string{
+			"write":          `{"path":%q,"content":""}`,
+			"edit":           `{"path":%q,"old":"1","new":"2"}`,
+			"make_directory": `{"path":%q}`,
+			"remove":         `{"path":%q}`,
+			"move":           `{"from":%q,"to":"../y"}`,
+		} {
+			results, _ := runApproving(t, hostWithFiles(t, Flags{Yes: true}),
+				tool.Call{Name: name, Arguments: fmt.Sprintf(arguments, path)},
+				tool.Call{Name: "remove", Arguments: `{"path":"b"}`},
+				tool.Call{Name: "shell", Arguments: `{"command":"rm a"}`})
+			assert.True(t, results[0].IsError, "%s %s", name, path)
+			assert.NoFileExists(t, "b", "%s %s", name, path)
+			assert.Equal(t, tool.NotRun, results[2].Code, "a command can need what is outside")
+		}
 	}
 }
