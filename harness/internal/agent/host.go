@@ -126,7 +126,7 @@ func (h *Host) readServers() error {
 }
 
 func (h *Host) makeTools() error {
-	h.files = files.NewWorkspace(h.setup.Root, h.workspaceOptions()...)
+	h.files = files.NewWorkspace(h.setup.Root, files.ConfirmSeen(h.confirmSeen))
 	all, err := h.files.Tools()
 	if err != nil {
 		return err
