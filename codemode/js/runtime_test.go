@@ -90,6 +90,8 @@ func TestStoppedWorker(t *testing.T) {
 		Call: func(_ string, _ json.RawMessage, settle func(json.RawMessage, string)) {
 			for _, w := range children(t, os.Getpid()) {
 				require.NoError(t, exec.Command("sh", "-c", "kill -STOP "+strconv.Itoa(w)).Run())
+				// Until each thread has got the signal, one of them could still finish the program.
+				require.Eventually(t, func() bool { return isStopped(w) }, time.Minute, 10*time.Millisecond)
 			}
 			settle(json.RawMessage("1"), "")
 		}}, codemode.Limits{Wall: time.Second})
@@ -97,6 +99,18 @@ func TestStoppedWorker(t *testing.T) {
 	require.Equal(t, codemode.Timeout, o.Failure)
 	require.Contains(t, o.Message, "killed")
 	require.Empty(t, children(t, os.Getpid()))
+}
+
+// isStopped reports whether all threads of a process are stopped.
+func isStopped(pid int) bool {
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid))
+	for _, thread := range threads {
+		stat, _ := os.ReadFile(thread)
+		if !strings.Contains(string(stat), ") T ") {
+			return false
+		}
+	}
+	return true
 }
 
 // A worker has nothing of its host: no environment, no open file but its pipes.

@@ -1,38 +1,35 @@
-//go:build unix
+//go:build linux || darwin
 
 package shell
 
 import (
-	"fmt"
-	"os"
+	"io"
 	"os/exec"
-	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/tool/internal/group"
 )
 
+// A host that goes on after Ctrl+Z finds its timeout expired, and a command that has ended but was
+// not yet waited for. The test makes that state itself: a command that stops its host would have to
+// do so before a real timeout.
 func TestACommandThatFinishesWhileItsHostIsStoppedHasNotTimedOut(t *testing.T) {
-	const timeout = 2 * time.Second
-	if dir := os.Getenv("KEYWAVE_TEST_STOPPED"); dir != "" { // this process is the host
-		command := "echo $$ >pid; sleep 0.05; kill -STOP $PPID; :>stopped; printf finished"
-		out, err := run(t.Context(), "bash", dir, command, options{timeout: timeout})
-		fmt.Printf("%q %v", out.text(), err)
-		return
-	}
 	t.Parallel()
-	root := newRoot(t)
-	var out strings.Builder
-	host := exec.CommandContext(t.Context(), os.Args[0], "-test.run", t.Name())
-	host.Env, host.Stdout = append(os.Environ(), "KEYWAVE_TEST_STOPPED="+root.Name()), &out
-	require.NoError(t, host.Start())
-	require.Eventually(t, func() bool { return exists(root, "stopped") }, time.Minute, 50*time.Millisecond)
-	gone(t, root)
-	time.Sleep(timeout)
-	require.NoError(t, host.Process.Signal(syscall.SIGCONT))
-	require.NoError(t, host.Wait())
-	assert.Contains(t, out.String(), `"finished" <nil>`)
+	unread, output := io.Pipe() // keeps Wait from returning before the timeout is noticed
+	cmd := exec.Command("bash", "-c", "printf finished")
+	cmd.Stdout = output
+	processes, err := group.Start(cmd, group.Detached)
+	require.NoError(t, err)
+	defer processes.Close()
+	require.Eventually(t, func() bool { return !processes.Running() }, time.Minute, 10*time.Millisecond)
+
+	time.AfterFunc(100*time.Millisecond, func() { io.Copy(io.Discard, unread) })
+	defer output.Close()
+	timedOut, err := wait(t.Context(), cmd, processes, 0)
+	require.NoError(t, err)
+	assert.False(t, timedOut)
 }

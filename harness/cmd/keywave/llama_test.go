@@ -1,12 +1,11 @@
 package main
 
 import (
-	"bytes"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -55,34 +54,39 @@ func startLlama(t *testing.T) string {
 	model := filepath.Join(dir, "model.gguf")
 	require.NoError(t, os.WriteFile(model, recitingModel(chatTemplate, twoCallTokens), 0o600))
 
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	log, err := os.Create(filepath.Join(dir, "log"))
 	require.NoError(t, err)
-	address := listener.Addr().String()
-	require.NoError(t, listener.Close())
-	host, port, _ := net.SplitHostPort(address)
+	defer log.Close()
 
+	// The server chooses its port: one that is free now can be taken before the server has started.
 	server := exec.CommandContext(t.Context(), program, "--model", model, "--offline", "--jinja",
-		"--host", host, "--port", port, "--threads", "1", "--parallel", "1", "--ctx-size", "12288", "--temp", "0")
+		"--host", "127.0.0.1", "--port", "0", "--threads", "1", "--parallel", "1",
+		"--ctx-size", "12288", "--temp", "0")
 	server.Env = []string{"HOME=" + dir, "OMP_NUM_THREADS=1", "MKL_NUM_THREADS=1"}
-	var log bytes.Buffer
-	server.Stdout, server.Stderr = &log, &log
+	server.Stdout, server.Stderr = log, log
 	require.NoError(t, server.Start())
 	t.Cleanup(func() {
 		_ = server.Wait() // the end of the test has killed it
 		if t.Failed() {
-			t.Log(log.String())
+			t.Log(contentOf(t, dir, "log"))
 		}
 	})
-	require.Eventually(t, func() bool {
-		response, err := http.Get("http://" + address + "/health")
-		if err != nil {
-			return false
-		}
+	var url string
+	require.EventuallyWithT(t, func(t *assert.CollectT) {
+		printed, err := os.ReadFile(log.Name())
+		require.NoError(t, err)
+		found := listeningLine.FindSubmatch(printed)
+		require.NotNil(t, found)
+		url = string(found[1])
+		response, err := http.Get(url + "/health")
+		require.NoError(t, err)
 		defer response.Body.Close()
-		return response.StatusCode == http.StatusOK
-	}, time.Minute, 100*time.Millisecond)
-	return "http://" + address + "/v1"
+		require.Equal(t, http.StatusOK, response.StatusCode)
+	}, 2*time.Minute, 100*time.Millisecond)
+	return url + "/v1"
 }
+
+var listeningLine = regexp.MustCompile(`listening on (http://127\.0\.0\.1:\d+)\s`)
 
 // This tests the protocol, not a model: the template engine, grammar, parser, stream and errors are
 // those of the real server.

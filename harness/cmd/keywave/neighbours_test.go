@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/keywave-go/keywave/exec/machine"
 	"github.com/keywave-go/keywave/harness/internal/agenttest"
 )
 
@@ -59,19 +60,24 @@ func TestAWaitIsListedAndLimited(t *testing.T) {
 	status := func(args ...string) string {
 		return outputOf(t, apart(inDir(t, dir, append([]string{"status"}, args...)...)))
 	}
-	start := func(maxWait, call string, claimFiles int) *exec.Cmd {
+	domain, err := machine.Open(machine.Dir(state))
+	require.NoError(t, err)
+	start := func(maxWait, call string) *exec.Cmd {
 		cmd := apart(agentIn(t, dir, m.URL, "--yes", "--max-wait", maxWait, "Work."))
 		require.NoError(t, cmd.Start())
 		m.Next().Call(call)
-		require.Eventually(t, func() bool {
-			files, _ := os.ReadDir(filepath.Join(state, "domain"))
-			return len(files) >= claimFiles
-		}, time.Minute, 10*time.Millisecond)
 		return cmd
 	}
-	holder := start("0", `shell {"command":":>runs; until [ -e go ]; do sleep 0.05; done"}`, 1)
-	waiter := start("0", `shell {"command":"touch b"}`, 2)
-	impatient := start("50ms", `read {"path":"a"}`, 2)
+	holder := start("0", `shell {"command":":>runs; until [ -e go ]; do sleep 0.05; done"}`)
+	require.EventuallyWithT(t, func(t *assert.CollectT) {
+		assert.FileExists(t, filepath.Join(dir, "runs"))
+	}, time.Minute, 10*time.Millisecond)
+	waiter := start("0", `shell {"command":"touch b"}`)
+	require.Eventually(t, func() bool {
+		calls, _ := domain.Calls()
+		return len(calls) == 2 && !calls[1].Running // it counts as running during its first try
+	}, time.Minute, 10*time.Millisecond)
+	impatient := start("50ms", `read {"path":"a"}`)
 
 	pid := holder.Process.Pid
 	told := m.Next("was not run", fmt.Sprint("waited 50ms for call 1 of keywave agent in process ", pid))
