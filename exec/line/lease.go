@@ -43,6 +43,9 @@ func (l *lease) Blocked() (exec.Block, bool) {
 		by := l.queued.Blocker()
 		b := exec.Block{By: by.Value.by}
 		b.Mine, b.Other, _ = plan.Overlap(l.queued.Call, by.Call)
+		if b == (exec.Block{}) { // that would mean "not known yet"
+			b.By.Lane = "another lane"
+		}
 		return b, true
 	}
 	return exec.Block{Problem: l.domain.problem}, true

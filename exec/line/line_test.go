@@ -5,9 +5,11 @@ import (
 	"math/rand/v2"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/exec/domaintest"
@@ -23,6 +25,23 @@ func newHost(t *testing.T, log line.Log, opts ...line.Option) *line.Domain {
 
 func TestOneHost(t *testing.T) {
 	domaintest.Test(t, func(t *testing.T) exec.Domain { return newHost(t, line.NewLog()) })
+}
+
+// The zero Block would mean that the domain does not know yet.
+func TestWaitForAnUnnamedLaneIsExplained(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log := line.NewLog()
+		var last exec.Lease
+		for range 2 {
+			l, err := newHost(t, log).Enqueue(exec.Request{})
+			require.NoError(t, err)
+			defer l.Release()
+			synctest.Wait()
+			last = l
+		}
+		block, _ := last.Blocked()
+		assert.Equal(t, "call 1 of another lane (exclusive)", block.String())
+	})
 }
 
 // A cluster sends each request through another host.
