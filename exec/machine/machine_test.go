@@ -91,13 +91,15 @@ func TestScopes(t *testing.T) {
 		{"an unknown read above", "file/p", "file/p/sub", readsAll, exclusive, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			dir := t.TempDir()
-			a, b := open(t, dir, Scope(c.scopeA)), open(t, dir, Scope(c.scopeB))
-			first := enqueue(t, a, c.a)
-			assert.False(t, waits(first))
-			assert.Equal(t, c.conflict, waits(enqueue(t, b, c.b)))
-			first.Release()
-			assert.Equal(t, c.conflict, waits(enqueue(t, a, c.a)), "in the other order")
+			synctest.Test(t, func(t *testing.T) {
+				dir := t.TempDir()
+				a, b := open(t, dir, Scope(c.scopeA)), open(t, dir, Scope(c.scopeB))
+				first := enqueue(t, a, c.a)
+				assert.False(t, waits(first))
+				assert.Equal(t, c.conflict, waits(enqueue(t, b, c.b)))
+				first.Release()
+				assert.Equal(t, c.conflict, waits(enqueue(t, a, c.a)), "in the other order")
+			})
 		})
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -71,12 +72,16 @@ func TestScopesFollowRepositories(t *testing.T) {
 }
 
 func TestWaitingForTheParentDirectoryStopsNoThirdProject(t *testing.T) {
-	in, dir := newProjects(t), t.TempDir()
-	enqueue(t, open(t, dir, in("x")), plan.Call{})
-	assert.True(t, waits(enqueue(t, open(t, dir, in("y")), plan.ReadsTree(keyOf(".")))))
-	assert.True(t, waits(enqueue(t, open(t, dir, Scope("server/s")), plan.WritesTree(keyOf(".")))))
-	assert.False(t, waits(enqueue(t, open(t, dir, in("z")), plan.Writes(keyOf("z/f")))))
-	assert.True(t, waits(enqueue(t, open(t, dir, in("y")), plan.Writes(keyOf("y/f")))), "its own project")
+	synctest.Test(t, func(t *testing.T) {
+		in, dir := newProjects(t), t.TempDir()
+		enqueue(t, open(t, dir, in("x")), plan.Call{})
+		assert.True(t, waits(enqueue(t, open(t, dir, in("y")), plan.ReadsTree(keyOf(".")))))
+		server := open(t, dir, Scope("server/s"))
+		assert.True(t, waits(enqueue(t, server, plan.WritesTree(keyOf(".")))))
+		assert.False(t, waits(enqueue(t, open(t, dir, in("z")), plan.Writes(keyOf("z/f")))))
+		edit := enqueue(t, open(t, dir, in("y")), plan.Writes(keyOf("y/f")))
+		assert.True(t, waits(edit), "its own project")
+	})
 }
 
 // Two calls would overlap if the index hid a conflict, or if only one of them saw it.
