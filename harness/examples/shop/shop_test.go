@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -21,9 +23,20 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
+const providerVariable = "SHOP_TEST_PROVIDER"
+
 func TestMain(m *testing.M) {
 	if os.Getenv("SHOP_TEST_REPLICA") == "" {
 		os.Exit(m.Run())
+	}
+	if provider := os.Getenv(providerVariable); provider != "" {
+		pay = func() {
+			response, err := http.Get(provider)
+			if err != nil {
+				panic(err)
+			}
+			response.Body.Close()
+		}
 	}
 	go main()
 	_, _ = io.Copy(io.Discard, os.Stdin) // until the test ends in any way
@@ -117,11 +130,31 @@ func lostRewards(t *testing.T, replicas ...*replica) int {
 	return 60 - stored
 }
 
+// overlapPayments makes the first three payments of the replicas wait for each other. Two of them
+// are then for the same tenant, so a control does not depend on luck to lose an update.
+func overlapPayments(t *testing.T) {
+	var payments atomic.Int32
+	overlap := make(chan struct{})
+	provider := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		arrived := payments.Add(1)
+		if arrived == 3 {
+			close(overlap)
+		}
+		select {
+		case <-overlap:
+		case <-r.Context().Done():
+		}
+	}))
+	t.Cleanup(provider.Close)
+	t.Setenv(providerVariable, provider.URL)
+}
+
 func TestOneProcessLosesNothing(t *testing.T) {
 	assert.Zero(t, lostRewards(t, start(t, t.TempDir(), "")))
 }
 
 func TestControlWithoutADomainLosesUpdates(t *testing.T) {
+	overlapPayments(t)
 	assert.Positive(t, lostRewards(t, start(t, t.TempDir(), "", "-no-domain")))
 }
 
@@ -131,6 +164,7 @@ func TestTwoReplicasLoseNothing(t *testing.T) {
 }
 
 func TestControlWithADomainForEachReplicaLosesUpdates(t *testing.T) {
+	overlapPayments(t)
 	dir := t.TempDir()
 	assert.Positive(t, lostRewards(t, start(t, dir, ""), start(t, dir, "")))
 }

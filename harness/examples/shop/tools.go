@@ -10,10 +10,10 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
-const (
-	rewardAmount = 5
-	paymentDelay = 20 * time.Millisecond // stands for a request to a payment provider
-)
+const rewardAmount = 5
+
+// pay stands for a request to a payment provider.
+var pay = func() { time.Sleep(20 * time.Millisecond) }
 
 type byID struct {
 	ID int `json:"id"`
@@ -95,7 +95,7 @@ func (t shopTools) credit(ctx context.Context, customer, amount int) (string, er
 	if err != nil {
 		return "", err
 	}
-	time.Sleep(paymentDelay)
+	pay()
 	err = t.store.setBalance(ctx, customer, balance+amount)
 	return fmt.Sprintf("Customer %d got %d.", customer, amount), err
 }
