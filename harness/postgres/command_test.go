@@ -42,13 +42,18 @@ func serveModel(t *testing.T) string {
 	return server.URL
 }
 
-// buildCommand returns the path of keywave-cluster. It is the same for all tests, so that the go
-// command links it once.
+func commandPath() string { return filepath.Join(filepath.Dir(database.dir), "keywave-cluster") }
+
+var buildOnce = sync.OnceValues(func() ([]byte, error) {
+	build := exec.Command("go", "build", "-o", commandPath(), "./cmd/keywave-cluster")
+	return build.CombinedOutput()
+})
+
+// buildCommand returns the path of keywave-cluster. It is built once for all tests.
 func buildCommand(t *testing.T) string {
-	binary := filepath.Join(filepath.Dir(database.dir), "keywave-cluster")
-	out, err := exec.Command("go", "build", "-o", binary, "./cmd/keywave-cluster").CombinedOutput()
+	out, err := buildOnce()
 	require.NoError(t, err, string(out))
-	return binary
+	return commandPath()
 }
 
 // The story in the package documentation: agents on two machines work in one directory, which has two paths. None of their

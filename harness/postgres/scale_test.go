@@ -2,6 +2,7 @@ package postgres_test
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -10,7 +11,7 @@ import (
 	"os"
 	osexec "os/exec"
 	"path/filepath"
-	"runtime"
+	"runtime/pprof"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -22,42 +23,48 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/exec"
-	"github.com/keywave-go/keywave/harness/internal/agent"
 	"github.com/keywave-go/keywave/harness/internal/agenttest"
 	"github.com/keywave-go/keywave/harness/postgres"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/plan"
-	"github.com/keywave-go/keywave/tool/keys"
 )
+
+// queryCounts are the numbers of queries that a host has sent.
+type queryCounts struct {
+	all     atomic.Int64
+	domains atomic.Int64 // those that use the log of one domain
+	sweeps  atomic.Int64 // those that look for dead hosts in all domains
+}
 
 // A queryCounter counts the queries that are written to a server. Each comes in one piece.
 type queryCounter struct {
 	io.Writer
-	queries *atomic.Int64
+	counts *queryCounts
 }
 
 func (c queryCounter) Write(message []byte) (int, error) {
 	if message[0] == 'Q' {
-		c.queries.Add(1)
+		c.counts.all.Add(1)
+		if bytes.Contains(message, []byte("select distinct domain")) {
+			c.counts.sweeps.Add(1)
+		} else if bytes.Contains(message, []byte("keywave.")) {
+			c.counts.domains.Add(1)
+		}
 	}
 	return c.Writer.Write(message)
 }
 
-// openCounted returns a host of a new database, and a function that counts its queries for a second.
-func openCounted(t testing.TB) (c *postgres.Cluster, countQueries func() int64) {
+// openCounted returns a host of a new database, whose queries are counted.
+func openCounted(t testing.TB, lease time.Duration) (*postgres.Cluster, *queryCounts) {
 	u, err := url.Parse(newDatabase(t) + "?keywave_lease=" + lease.String())
 	require.NoError(t, err)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	t.Cleanup(func() { l.Close() })
-	var queries atomic.Int64
-	go relay(l, u.Host, func(c net.Conn) io.Writer { return queryCounter{c, &queries} })
+	counts := new(queryCounts)
+	go relay(l, u.Host, func(c net.Conn) io.Writer { return queryCounter{c, counts} })
 	u.Host = l.Addr().String()
-	return open(t, u.String()), func() int64 {
-		queries.Store(0)
-		time.Sleep(time.Second)
-		return queries.Load()
-	}
+	return open(t, u.String()), counts
 }
 
 // tenancies are the ways to keep tenants apart.
@@ -71,26 +78,38 @@ var tenancies = map[string]func(c *postgres.Cluster, tenant string) []exec.Optio
 	},
 }
 
-// idleCost makes a call for each of some tenants, and returns what they cost afterwards.
-func idleCost(t testing.TB, tenancy string, tenants int) (queriesPerSecond int64, goroutines int) {
-	c, countQueries := openCounted(t)
-	before := runtime.NumGoroutine()
-	for i := range tenants {
-		body := func(context.Context, int) (int, error) { return 0, nil }
-		_, err := exec.Run(t.Context(), []plan.Call{{}}, body, tenancies[tenancy](c, fmt.Sprint(i))...)
-		require.NoError(t, err)
-	}
-	time.Sleep(100 * time.Millisecond) // the last release is written in the background
-	queriesPerSecond = countQueries()
-	return queriesPerSecond, runtime.NumGoroutine() - before
+// useTenants makes a call for each of some tenants. It returns when the goroutines that these have
+// started, which inherit a label, have all ended. The releases have been written by then.
+func useTenants(t testing.TB, c *postgres.Cluster, tenancy string, tenants int) {
+	const label = "started for a tenant"
+	pprof.Do(t.Context(), pprof.Labels(label, tenancy), func(ctx context.Context) {
+		for i := range tenants {
+			body := func(context.Context, int) (int, error) { return 0, nil }
+			_, err := exec.Run(ctx, []plan.Call{{}}, body, tenancies[tenancy](c, fmt.Sprint(i))...)
+			require.NoError(t, err)
+		}
+	})
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		var stacks strings.Builder
+		require.NoError(c, pprof.Lookup("goroutine").WriteTo(&stacks, 1))
+		assert.NotContains(c, stacks.String(), label)
+	}, time.Minute, 10*time.Millisecond)
 }
 
 func TestIdleTenantsCostNothing(t *testing.T) {
+	const tenants = 50
+	c, counts := openCounted(t, postgres.DefaultLease)
 	for tenancy := range tenancies {
-		queries, goroutines := idleCost(t, tenancy, 100)
-		assert.Less(t, queries, int64(20), tenancy)
-		assert.Less(t, goroutines, 30, "%s: only those of the proxy", tenancy)
+		useTenants(t, c, tenancy, tenants)
 	}
+	require.Greater(t, counts.domains.Swap(0), int64(tenants))
+
+	// The sweeps are the clock: a domain that is not asleep reads its log as often.
+	counts.sweeps.Store(0)
+	sweptTwice := func() bool { return counts.sweeps.Load() >= 2 }
+	require.Eventually(t, sweptTwice, time.Minute, 10*time.Millisecond)
+	// A sweep can still wake a domain that it has found in use.
+	assert.Less(t, counts.domains.Load(), int64(tenants/5))
 }
 
 func BenchmarkIdleTenants(b *testing.B) {
@@ -99,7 +118,11 @@ func BenchmarkIdleTenants(b *testing.B) {
 			b.Run(fmt.Sprint(tenancy, "/", tenants), func(b *testing.B) {
 				var queries int64
 				for b.Loop() {
-					queries, _ = idleCost(b, tenancy, tenants)
+					c, counts := openCounted(b, lease)
+					useTenants(b, c, tenancy, tenants)
+					counts.all.Store(0)
+					time.Sleep(time.Second)
+					queries = counts.all.Load()
 				}
 				b.ReportMetric(float64(queries), "queries/s")
 				b.ReportMetric(0, "ns/op")
@@ -110,7 +133,7 @@ func BenchmarkIdleTenants(b *testing.B) {
 
 func TestEachOfManySessionsGetsItsMessage(t *testing.T) {
 	t.Parallel()
-	c := open(t, newDatabase(t))
+	c := open(t, newDatabase(t)+patientLease)
 	var sessions sync.WaitGroup
 	for _, id := range []string{"a", "b", `{"it's", \}`, "NULL"} {
 		sessions.Go(func() {
@@ -153,8 +176,13 @@ func TestDeadHostIsRemovedFromAnIdleDomain(t *testing.T) {
 	}, time.Minute, 100*time.Millisecond)
 }
 
+// patientLease is for tests in which no host fails. The time limits of connections and queries
+// follow from the lease time, and a busy machine must not reach them.
+const patientLease = "?keywave_lease=2m"
+
 // clusterAgent returns the command of an agent. Its machine is that of KEYWAVE_STATE_DIR.
 func clusterAgent(t *testing.T, url string, m *agenttest.Model, args ...string) *osexec.Cmd {
+	url += patientLease
 	flags := []string{"--cluster", url, "agent", "--workspace", "shop", "--yes", "--model", "m", "--base-url", m.URL}
 	cmd := osexec.CommandContext(t.Context(), buildCommand(t), append(flags, args...)...)
 	cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), "OPENAI_API_KEY=")
@@ -192,28 +220,4 @@ func TestAgentWaitsForAFullServer(t *testing.T) {
 	assert.NoError(t, first.Wait())
 	m.Next().Say("Done.")
 	assert.NoError(t, second.Wait())
-}
-
-func TestClusterAgentIsInTheDomainOfItsMachine(t *testing.T) {
-	m := agenttest.NewModel(t)
-	cmd := clusterAgent(t, newDatabase(t), m, "--max-wait", "2s", "docs", "Work.")
-	root, err := keys.OpenRoot(cmd.Dir)
-	require.NoError(t, err)
-	defer root.Close()
-	edit, err := root.Writes("README.md")
-	require.NoError(t, err)
-	held, err := agent.MachineDomain(root, 0).Enqueue(exec.Request{Call: edit})
-	require.NoError(t, err)
-
-	require.NoError(t, cmd.Start())
-	const write = `write {"path":"README.md","content":"a"}`
-	m.Next().Call(write, `write {"path":"other","content":"a"}`)
-	again := m.Next(fmt.Sprint("waited 2s for call 1 of process ", os.Getpid()))
-	assert.NoFileExists(t, filepath.Join(cmd.Dir, "README.md"))
-	assert.FileExists(t, filepath.Join(cmd.Dir, "other"))
-	held.Release()
-	again.Call(write)
-	m.Next().Say("Done.")
-	assert.NoError(t, cmd.Wait())
-	assert.FileExists(t, filepath.Join(cmd.Dir, "README.md"))
 }

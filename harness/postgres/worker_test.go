@@ -81,6 +81,9 @@ func lines(t testing.TB, witness string, words ...string) (all []line) {
 		require.NoError(t, err)
 	}
 	for text := range strings.Lines(string(data)) {
+		if !strings.HasSuffix(text, "\n") {
+			break // it is being written
+		}
 		if word, rest, _ := strings.Cut(text, " "); len(words) == 0 || slices.Contains(words, word) {
 			l := line{word: word}
 			number, text, _ := strings.Cut(strings.TrimSuffix(rest, "\n"), " ")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/harness/internal/agent"
 	"github.com/keywave-go/keywave/harness/internal/screen"
 	"github.com/keywave-go/keywave/harness/postgres"
@@ -38,7 +39,8 @@ func (c *agentCommand) Run(ctx context.Context, cluster *postgres.Cluster) error
 		return err
 	}
 	domain := joinedDomain{
-		machine:   agent.MachineDomain(root, c.MaxWait.Duration),
+		process:   exec.NewDomain(),
+		machine:   agent.MachineDomain(root, 0), // maxWait covers this wait too
 		cluster:   cluster.Domain(c.Workspace),
 		workspace: workspace,
 		maxWait:   c.MaxWait.Duration,

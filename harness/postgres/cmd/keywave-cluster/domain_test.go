@@ -1,7 +1,9 @@
 package main
 
 import (
+	"context"
 	"path"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,7 +20,7 @@ import (
 
 func newJoinedDomain(maxWait time.Duration) joinedDomain {
 	return joinedDomain{
-		machine: exec.NewDomain(), cluster: exec.NewDomain(),
+		process: exec.NewDomain(), machine: exec.NewDomain(), cluster: exec.NewDomain(),
 		workspace: workspace{"file/srv/shop", "file/shop"}, maxWait: maxWait,
 	}
 }
@@ -41,6 +43,75 @@ func TestWaitForAnotherMachineIsLimited(t *testing.T) {
 		next, err := d.machine.Enqueue(exec.Request{})
 		require.NoError(t, err)
 		assert.NoError(t, next.Wait(t.Context()), "its claims on the machine are free")
+	})
+}
+
+func enqueue(t *testing.T, d exec.Domain, call plan.Call) exec.Lease {
+	l, err := d.Enqueue(exec.Request{By: exec.Caller{Lane: "other"}, Call: call})
+	require.NoError(t, err)
+	t.Cleanup(l.Release)
+	synctest.Wait()
+	return l
+}
+
+func waits(l exec.Lease) bool {
+	synctest.Wait()
+	_, blocked := l.Blocked()
+	return blocked
+}
+
+func TestWaitForItsOwnProcessIsNotLimited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newJoinedDomain(time.Minute)
+		first := enqueue(t, d, plan.Call{})
+		time.AfterFunc(time.Hour, first.Release)
+		assert.NoError(t, enqueue(t, d, plan.Call{}).Wait(t.Context()))
+	})
+}
+
+// The neighbour could be waiting for a child that needs the cluster.
+func TestWaitForANeighbourDoesNotHoldUpOtherMachines(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newJoinedDomain(0)
+		remote := enqueue(t, d.cluster, plan.Call{})
+		l := enqueue(t, d, plan.Call{})
+		neighbour := enqueue(t, d.machine, plan.Call{})
+		require.False(t, waits(neighbour))
+		remote.Release()
+
+		remote = enqueue(t, d.cluster, plan.Call{})
+		time.Sleep(firstPatience)
+		assert.False(t, waits(remote))
+		assert.True(t, waits(l))
+		neighbour.Release()
+		assert.True(t, waits(l), "for the other machine again")
+		remote.Release()
+		assert.False(t, waits(l))
+		assert.True(t, waits(enqueue(t, d.machine, plan.Call{})))
+		assert.True(t, waits(enqueue(t, d.cluster, plan.Call{})))
+	})
+}
+
+func TestCallGetsItsTurnIfBothDomainsAreAlwaysBusy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newJoinedDomain(time.Hour)
+		ctx, stop := context.WithCancel(t.Context())
+		var others sync.WaitGroup
+		for _, busy := range []exec.Domain{d.machine, d.machine, d.cluster, d.cluster} {
+			others.Go(func() {
+				for ctx.Err() == nil {
+					_, _ = exec.Run(ctx, []plan.Call{{}}, func(context.Context, int) (int, error) {
+						time.Sleep(time.Minute)
+						return 0, nil
+					}, exec.In(busy))
+				}
+			})
+		}
+		synctest.Wait()
+		assert.NoError(t, enqueue(t, d, plan.Call{}).Wait(ctx))
+		stop()
+		others.Wait()
+		time.Sleep(time.Minute) // for bodies that were abandoned
 	})
 }
 
