@@ -31,6 +31,9 @@ func holderOf(ctx context.Context) *holder {
 // newHolder returns a holder that holds nothing yet.
 func (s *scope) newHolder(l *limiter, r Request) *holder {
 	h := &holder{scope: s, request: r, permits: permits{limiter: l, shared: s.shared}}
+	if r.Call.MakesCalls { // its calls take their own, and it may wait long for a model first
+		h.permits.shared = nil
+	}
 	group := s.groups[r.Tool]
 	if group == nil || group == s.shared { // a call must not wait for its own permit
 		return h

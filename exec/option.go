@@ -86,9 +86,10 @@ func In(d Domain) Option {
 	}
 }
 
-// Shared bounds how many bodies run at the same time in all lanes that share the semaphore, and in lanes that are made in
-// their bodies. A body that makes a lane gives its permit back, so that the calls of that lane can have it. An abandoned body
-// does not count.
+// Shared bounds how many bodies run at the same time in all lanes that share the semaphore, and in
+// lanes that are made in their bodies. A call with [plan.Call.MakesCalls] takes no permit. Any other
+// body that makes a lane gives its permit back, so that the calls of that lane can have it. An
+// abandoned body does not count.
 func Shared(permits *semaphore.Weighted) Option {
 	return func(o *options) error {
 		if permits == nil {

@@ -340,3 +340,18 @@ func TestStrictNestingRefusesUncoveredClaimsWithoutADomain(t *testing.T) {
 		assert.ErrorIs(t, w.one(t.Context(), parent, exec.StrictNesting()), exec.ErrUncovered)
 	})
 }
+
+func TestE11ASubAgentNeedsNoSharedPermit(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		shared := exec.Shared(semaphore.NewWeighted(1))
+		waitsForItsModel := work{class: subAgent, body: takes(time.Minute)}
+		var session sync.WaitGroup
+		session.Go(func() { assert.NoError(t, w.one(t.Context(), waitsForItsModel, shared)) })
+		synctest.Wait()
+
+		start := time.Now()
+		require.NoError(t, w.one(t.Context(), work{class: plan.Free(), body: takes(0)}, shared))
+		assert.Zero(t, time.Since(start))
+		session.Wait()
+	})
+}
