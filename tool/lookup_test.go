@@ -3,6 +3,8 @@ package tool_test
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -78,4 +80,40 @@ func TestHooksAreNotCheckedForClaims(t *testing.T) {
 		return "", err
 	})
 	run(t, p, newSet(t, outer), call("outer", ""))
+}
+
+// Each question keeps the lane busy, so the first call gives up its claims again and again.
+func TestT11NoClaimIsHeldDuringManyQuestionsInOrder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		pay := newTool(t, tool.Spec[file, string]{
+			Name: "pay",
+			ClassifyContext: func(_ context.Context, in file) (plan.Call, error) {
+				time.Sleep(time.Millisecond)
+				return plan.Writes(in.Path), nil
+			},
+			Run: func(ctx context.Context, _ file) (string, error) { return done(ctx) },
+		})
+		var message []tool.Call
+		for i := range 7 {
+			message = append(message, call("pay", fmt.Sprintf(`{"path":"%d"}`, i)))
+		}
+		tools, domain := newSet(t, pay), exec.In(exec.NewDomain())
+		p := &tool.Pipeline{
+			AskWhen: tool.AskInOrder,
+			Policy: func(context.Context, *tool.Invocation) (tool.Verdict, error) {
+				return tool.Verdict{Action: tool.Ask}, nil
+			},
+			Approve: func(context.Context, tool.Question) (tool.Answer, error) {
+				time.Sleep(time.Minute)
+				otherSession, cancel := context.WithTimeout(t.Context(), time.Second)
+				defer cancel()
+				_, err := tool.Run(otherSession, tools, message[:1], domain)
+				assert.NoError(t, err)
+				return tool.Answer{Allow: true}, nil
+			},
+		}
+		results, err := p.Run(t.Context(), tools, message, domain)
+		require.NoError(t, err)
+		assert.Equal(t, slices.Repeat([]string{"done"}, len(message)), texts(results))
+	})
 }

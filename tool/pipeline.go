@@ -173,6 +173,9 @@ type Answer struct {
 }
 
 // AskWhen says when a [Pipeline] asks questions.
+//
+// With AskInOrder, an approved call that must wait for its claims or repeat its look-up can start
+// as late as after the last question of its message. It holds no claims meanwhile.
 type AskWhen uint8
 
 const (
