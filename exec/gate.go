@@ -80,10 +80,11 @@ func (g *Gate) Reserve(tool string, classify func() plan.Call) *Place {
 // ReserveContext is Reserve for a classification that needs the context of the call, or is slow.
 // [Place.Enter] calls classify, and until then no later call of the gate passes this one.
 //
-// classify is called again if a call of the gate has since written what this one claims, and in a
-// domain once more when the call holds its claims. If it fails or panics, the call waits for all
-// earlier ones, and is classified again if one of them has written something. After a last error,
-// Enter returns it, and the call has delayed no other gate.
+// classify is called again if a call of the gate has since written what this one claims, or an
+// earlier one with [plan.Call.MakesCalls] has left. In a domain, it is called once more when the
+// call holds its claims. If it fails or panics, the call waits for all earlier ones, and is
+// classified again if one of them may have written something. After a last error, Enter returns it,
+// and the call has delayed no other gate.
 //
 // [Limit] does not bound these look-ups. Each answer plans all calls at the gate again, which takes
 // noticeable time if there are thousands at once.

@@ -113,12 +113,13 @@ func (p *Place) lookUp(ctx context.Context) (class plan.Call, err error) {
 // refreshLookup makes the look-up of a call that waits for its turn.
 func (p *Place) refreshLookup(ctx context.Context) {
 	g := p.gate
-	missed := g.tracker.recordWrites(func() {
+	missed := g.tracker.recordSettled(func() {
 		class, err := p.lookUp(ctx)
 		p.lookup.class, p.lookup.err = class, err
 	})
 	class := p.lookup.class
-	if slices.ContainsFunc(missed, func(writes plan.Call) bool { return plan.Conflict(writes, class) }) {
+	outdates := func(settled classification) bool { return settled.canChange(p.index, class) }
+	if slices.ContainsFunc(missed, outdates) {
 		return // it is still due
 	}
 	p.lookup.due = false
@@ -138,11 +139,11 @@ func (t *tracker) watch(c *classification) {
 	c.outdated = false
 }
 
-// recordWrites returns the writes of the calls that settle during a look-up. Which of them matter
-// is known only from its answer.
-func (t *tracker) recordWrites(lookup func()) (missed []plan.Call) {
+// recordSettled returns the calls that settle during a look-up. Which of them matter is known only
+// from its answer.
+func (t *tracker) recordSettled(lookup func()) (missed []classification) {
 	if t.recorders == nil {
-		t.recorders = map[*[]plan.Call]bool{}
+		t.recorders = map[*[]classification]bool{}
 	}
 	t.recorders[&missed] = true
 	defer delete(t.recorders, &missed)
@@ -151,18 +152,26 @@ func (t *tracker) recordWrites(lookup func()) (missed []plan.Call) {
 }
 
 // outdate notes which look-ups a call that has settled can have changed.
-func (t *tracker) outdate(writer *classification) {
-	if len(t.watched) == 0 && len(t.recorders) == 0 {
-		return
-	}
-	writes := writesOf(writer.class)
+func (t *tracker) outdate(settled *classification) {
 	for missed := range t.recorders {
-		*missed = append(*missed, writes)
+		*missed = append(*missed, *settled)
+	}
+	if !isWriter(settled.class) && !settled.class.MakesCalls {
+		return // spares a look at all watched calls
 	}
 	for c := range t.watched {
-		if plan.Conflict(writes, c.class) {
+		if settled.canChange(c.index, c.class) {
 			c.outdated = true
 			delete(t.watched, c)
 		}
 	}
+}
+
+// canChange reports whether the call of c can change the look-up of call i, which has the given
+// answer. The claims of a call that makes calls do not show what these write.
+func (c *classification) canChange(i int, answer plan.Call) bool {
+	if c.class.MakesCalls && c.index < i {
+		return true
+	}
+	return isWriter(c.class) && plan.Conflict(writesOf(c.class), answer)
 }

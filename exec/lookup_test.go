@@ -182,3 +182,22 @@ func TestTheLimitBoundsTheLookupsOfALane(t *testing.T) {
 		assert.Equal(t, 3, g.peak)
 	})
 }
+
+// The claims of a sub-agent do not show that it makes the order, or changes its customer.
+func TestE20ASubAgentOutdatesTheLookupsOfLaterCalls(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		for _, after := range []time.Duration{time.Millisecond, time.Minute} {
+			for _, exists := range []bool{true, false} {
+				var s shop
+				if exists {
+					s.owners.Store("order", "old")
+				}
+				errs := w(t.Context(), []work{
+					s.assign("order", "new", subAgent, after),
+					s.cancel("order", needs(plan.Writes("new"))),
+				}, exec.Limit(1))
+				assert.NoError(t, errors.Join(errs...), "after %v, exists %v", after, exists)
+			}
+		}
+	})
+}

@@ -33,8 +33,8 @@ type tracker struct {
 	// It is nil until a call passes another one, which in most messages none does.
 	queue *plan.Queue[*classification]
 
-	watched   map[*classification]bool // see watch
-	recorders map[*[]plan.Call]bool    // see recordWrites
+	watched   map[*classification]bool   // see watch
+	recorders map[*[]classification]bool // see recordSettled
 }
 
 // add notes the first classification of a call, which is the last one in the order.
@@ -83,11 +83,11 @@ func sameClaims(a, b []plan.Claim) bool {
 // settle notes that a call has ended.
 func (t *tracker) settle(c *classification) {
 	t.forget(c)
+	t.outdate(c)
 	if !isWriter(c.class) {
 		return
 	}
 	t.settled++
-	t.outdate(c)
 	if t.queue == nil {
 		return
 	}

@@ -57,13 +57,15 @@ type Spec[In, Out any] struct {
 	// is done. The same rules hold: claim what you have looked at, here the order. It is called
 	//
 	//   - when the message comes, for several calls at the same time;
-	//   - again if a call of the message has since written something that this one claims;
+	//   - again if a call of the message has since written something that this one claims, or an
+	//     earlier one with MakesCalls has returned;
 	//   - in a domain, once more when the call holds its claims, because another session may have
 	//     changed the answer. If it then needs other claims, the call is [Denied] and can be made again.
 	//
-	// Only that last look-up can delay other sessions, and only their conflicting calls. After an
-	// error, the call waits for all earlier calls, which may create what it looks for. If none of
-	// them writes, or if the next look-up fails too, the call is [NotRun] and the model reads the error.
+	// Only that last look-up can delay other sessions, and only their conflicting calls. RunTimeout
+	// does not bound it, so give the query a timeout of its own. After an error, the call waits for
+	// all earlier calls, which may create what it looks for. If none of them writes or makes calls,
+	// or if the next look-up fails too, the call is [NotRun] and the model reads the error.
 	ClassifyContext func(ctx context.Context, in In) (plan.Call, error)
 
 	// ReadOnly says that no call changes anything. It matters only to [Pipeline.SkipDependents],

@@ -22,8 +22,8 @@ type Func func(arguments json.RawMessage) (plan.Call, error)
 // or panics when it is the call's turn, the call is not run.
 //
 // It is called when the framework starts the call, after an earlier call of the message has written
-// something that this one claims, and once more when the call has its claims. So it must also claim
-// what it has looked at. Later calls of the message wait for its first answer.
+// something that this one claims or has run a sub-agent, and once more when the call has its claims.
+// So it must also claim what it has looked at. Later calls of the message wait for its first answer.
 type ContextFunc func(ctx context.Context, arguments json.RawMessage) (plan.Call, error)
 
 // Typed returns a [Func] that decodes the arguments for f. A call whose arguments cannot be decoded
