@@ -42,6 +42,7 @@ type job struct {
 	precedents []precedent   // that the result carries, if the call is pending
 	finished   bool          // before a resumption; the lane has a finishedJob for it
 	resumed    bool          // it was pending before
+	unanswered bool          // it was resumed with an open question, and has no final result
 
 	cancelled context.Context // is done after [Lane.Cancel]; see askFirst
 	cancel    context.CancelCauseFunc
@@ -227,6 +228,7 @@ func (j *job) Settled(ctx context.Context, o exec.Outcome) error {
 		j.lane.pending = append(j.lane.pending, pendingClaim{j.index, j.call.Class})
 		j.result.Pending = j.describePending()
 	} else {
+		j.unanswered = false
 		failure := j.noteFailure()
 		j.notePrecedent(failure)
 	}

@@ -251,7 +251,6 @@ type message struct {
 
 	first      int         // the index of its first call in the lane
 	precedents []precedent // that no pending call has taken over
-	firstOpen  int         // in a resumption: the first call whose question has no answer, or -1
 
 	seen int // how many results of the lane were known when the calls were made
 

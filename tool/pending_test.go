@@ -311,3 +311,46 @@ func TestAClosedLaneTakesNothing(t *testing.T) {
 	require.NoError(t, l.Close())
 	assert.ErrorIs(t, l.Resume(r, nil), exec.ErrClosed)
 }
+
+func TestNoCallStaysPendingWithoutAQuestion(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tools, domain := newSet(t, actTool(t)), exec.In(exec.NewDomain())
+		message := acts(act{Writes: "a", Answer: "yes"}, act{Writes: "b", Answer: "yes"})
+		results, err := postponing().Run(t.Context(), tools, message)
+		require.ErrorIs(t, err, tool.ErrPending)
+		answers := map[string]tool.Answer{results[1].Pending.Question: {Allow: true}}
+
+		// The policy closes the open question, and the approved call waits until the cancel.
+		p := postponing()
+		p.Policy = func(_ context.Context, c *tool.Invocation) (tool.Verdict, error) {
+			if c.Index == 0 {
+				return tool.Verdict{Action: tool.Deny}, nil
+			}
+			return tool.Verdict{Action: tool.Ask}, nil
+		}
+		var other sync.WaitGroup
+		defer other.Wait()
+		other.Go(func() { _, _ = tool.Run(t.Context(), tools, acts(act{Writes: "b", Takes: time.Minute}), domain) })
+		synctest.Wait()
+		request, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		r := tool.Resumption{Calls: message, Results: results, Answers: answers, Take: take}
+		results, err = p.Resume(request, tools, r, domain)
+		assert.NotErrorIs(t, err, tool.ErrPending)
+		assert.Equal(t, []tool.Code{tool.Denied, tool.NotRun}, codes(results))
+	})
+}
+
+func TestAMessageIsNotTakenTwiceWithoutAnswers(t *testing.T) {
+	tools := newSet(t, actTool(t))
+	first := paused(t, tools, tool.Answer{Allow: true})
+	first.Take = func(ctx context.Context, interrupted []tool.Result) error {
+		second := tool.Resumption{Calls: first.Calls, Results: stored(t, interrupted), Take: take}
+		results, err := postponing().Resume(ctx, tools, second)
+		assert.ErrorIs(t, err, tool.ErrNoQuestion)
+		assert.Nil(t, results)
+		return nil
+	}
+	_, err := postponing().Resume(t.Context(), tools, first)
+	require.NoError(t, err)
+}

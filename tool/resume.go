@@ -11,7 +11,8 @@ import (
 	"github.com/keywave-go/keywave/plan"
 )
 
-// ErrNoQuestion says that an answer fits no open question, for example because it came twice.
+// ErrNoQuestion says that an answer fits no open question, for example because it came twice, or
+// that a message has no pending call.
 var ErrNoQuestion = errors.New("no such question is open")
 
 // A Resumption is a message that has ended with [ErrPending], and the answers that have come since.
@@ -84,7 +85,7 @@ func (l *Lane) Resume(r Resumption, done func(i int, r Result)) error {
 	m, jobs := l.addMessage(0, r.Calls, done)
 	for i, j := range m.jobs {
 		if r.Results[i].Code == Pending {
-			j.asked, j.resumed = asked[i], true
+			j.asked, j.resumed, j.unanswered = asked[i], true, asked[i].open()
 			continue
 		}
 		j.finished, j.result = true, r.Results[i]
@@ -92,7 +93,6 @@ func (l *Lane) Resume(r Resumption, done func(i int, r Result)) error {
 		m.spend(&l.pipeline.Budget, j.result)
 		jobs[i] = finishedJob{j}
 	}
-	m.firstOpen = slices.IndexFunc(asked, askedQuestion.open)
 	m.precedents = precedents
 	for _, p := range precedents {
 		m.jobs[p.Call].restore(p)
@@ -140,6 +140,10 @@ func (r *Resumption) read() (asked []askedQuestion, precedents []precedent, err 
 		}
 		open[id].Answer = &answer
 	}
+	isPending := func(result Result) bool { return result.Code == Pending }
+	if !slices.ContainsFunc(r.Results, isPending) { // Take would disturb a resumption that still runs
+		return nil, nil, fmt.Errorf("%w: no call is pending", ErrNoQuestion)
+	}
 	slices.SortFunc(precedents, func(a, b precedent) int { return a.Call - b.Call })
 	return asked, precedents, nil
 }
@@ -186,11 +190,15 @@ func (j *job) survivesCancel() bool {
 	if !j.resumed || j.lane.ctx.Err() == nil {
 		return false
 	}
-	firstOpen := j.message.firstOpen
-	if firstOpen < 0 || firstOpen > j.index {
-		return false
-	}
-	return !j.message.jobs[firstOpen].ran.Load() // the policy can have allowed it meanwhile
+	return slices.ContainsFunc(j.message.jobs[:j.index+1], (*job).keepsQuestionOpen)
+}
+
+// keepsQuestionOpen reports whether the call still needs its answer. The policy can have allowed or
+// denied it meanwhile.
+func (j *job) keepsQuestionOpen() bool {
+	refusal := j.refused.Load()
+	denied := refusal != nil && refusal.Code != Pending
+	return j.unanswered && !denied && !j.ran.Load()
 }
 
 // restore tells the lane what a finished call means for later ones.
