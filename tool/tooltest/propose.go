@@ -100,7 +100,8 @@ func proposeWrite(a, b *probe) string {
 	for _, c := range a.changes {
 		_, ownFit := bestClaim(writesOf(a.class), c)
 		claim, fit := bestClaim(b.class.Claims, c)
-		named := slices.Contains(wordsOf(a.call.Arguments), path.Base(claim.Key))
+		id := path.Base(claim.Key)
+		named := id == path.Base(c.path) || slices.Contains(wordsOf(a.call.Arguments), id)
 		if fit > ownFit || fit > 0 && fit == ownFit && named {
 			return proposeClaim(a, plan.Write, claim)
 		}

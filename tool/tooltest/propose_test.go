@@ -1,7 +1,9 @@
 package tooltest_test
 
 import (
+	"errors"
 	"fmt"
+	"path"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -70,4 +72,33 @@ func TestPrefersCallsThatGoWrongWhenTheySwap(t *testing.T) {
 		report := failureOf(t, twoTexts, tools)
 		assert.Contains(t, report, "order: call 2, then call 1\n")
 	})
+}
+
+func TestFindsAChangedRecordWhoseNameLooksUnlikeTheExamples(t *testing.T) {
+	bank := tooltest.World[*notes]{
+		New: func() (*notes, error) {
+			rows := map[string]string{"account/a1": "10", "account/a2": "20", "account/fees": "0", "card/k1": "a2"}
+			return &notes{texts: rows}, nil
+		},
+		Digest: func(n *notes) (string, error) { return string(mustJSON(n.texts)), nil },
+		Examples: []tool.Call{
+			{Name: "balance", Arguments: `{"name":"a1"}`},
+			{Name: "pay", Arguments: `{"name":"a2"}`},
+		},
+	}
+	key := func(in readArgs) string { return path.Join("account", in.Name) }
+	reads := func(in readArgs) plan.Call { return plan.Reads(key(in)) }
+	writes := func(in readArgs) plan.Call { return plan.Writes(key(in)) }
+	balance := func(n *notes, in readArgs) string { return n.get(key(in)) }
+	pay := func(n *notes, in readArgs) string {
+		n.set(key(in), "0")
+		n.set("account/fees", "1")
+		return "done"
+	}
+	report := failureOf(t, bank, func(n *notes) ([]*tool.Tool, error) {
+		first, firstErr := newTool("balance", reads, balance)(n)
+		second, secondErr := newTool("pay", writes, pay)(n)
+		return []*tool.Tool{first, second}, errors.Join(firstErr, secondErr)
+	})
+	assert.Contains(t, report, `let pay also claim plan.Writes("account/fees")`)
 }

@@ -23,6 +23,7 @@ type term struct {
 	shape      string
 	arguments  []string        // the names of the arguments that have this value in examples
 	touched    bool            // an example returns it, or changes something near it
+	changed    bool            // a call changes something near it, but no call names it
 	listed     bool            // it is among World.Words
 	neighbours map[string]bool // the words directly before and after it in the fresh state
 	origin     *term           // the name from which a tool has made it, as a.txt for a.txt.bak
@@ -96,8 +97,10 @@ func (v *vocabulary) focusOnUnnamed(probes []*probe) {
 	named := setOf(arguments)
 	var unnamed []*term
 	for _, p := range filter(probes, (*probe).writes) {
+		nearChanges := setOf(wordsOfChanges(p))
 		for _, word := range filter(p.words, func(word string) bool { return !named[word] }) {
 			t := v.term(word)
+			t.changed = t.changed || nearChanges[word]
 			for _, argument := range p.texts() {
 				origin := v.byText[argument]
 				if origin != nil && origin.isName() && strings.Contains(word, argument) {
@@ -164,7 +167,8 @@ func (t *term) likeness(argument string, original *term) int {
 	case t.origin != nil && (t.origin.shape == original.shape || t.origin.listed && original.listed):
 		return 5
 	case t.shape != original.shape && !sameArgument && !bothListed:
-		return 0
+		// A special record, such as the account "fees" beside a1 and a2, comes after all others.
+		return points(1, t.changed && !isDigits(t.text))
 	case !sameArgument && isDigits(t.text) && len(t.text) > len(original.text)+1:
 		return 0 // A time stamp must not become a count or a number of seconds to wait.
 	}
@@ -217,11 +221,16 @@ func wordsOf(text string) []string {
 	return words
 }
 
-func wordsOfProbe(p *probe) []string {
-	words := wordsOf(p.call.Arguments)
+func wordsOfChanges(p *probe) []string {
+	var words []string
 	for _, c := range p.changes {
 		words = append(words, wordsOf(c.text())...)
 	}
+	return words
+}
+
+func wordsOfProbe(p *probe) []string {
+	words := append(wordsOf(p.call.Arguments), wordsOfChanges(p)...)
 	if !p.result.failed {
 		words = append(words, wordsOf(p.result.content)...)
 	}
