@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"path"
 	"syscall"
 
 	"github.com/keywave-go/keywave/plan"
@@ -66,8 +67,8 @@ func previewPaths[In any](call *tool.Invocation, classify func(*In) (plan.Call, 
 }
 
 // checkDirectory returns why a directory cannot be made.
-func (w *workspace) checkDirectory(path string) error {
-	p, err := w.root.Follow(path)
+func (w *workspace) checkDirectory(dir string) error {
+	p, err := w.root.Follow(dir)
 	if err != nil {
 		return err
 	}
@@ -76,6 +77,11 @@ func (w *workspace) checkDirectory(path string) error {
 	}
 	if info, err := w.root.Lstat(p.Rel); err == nil && !info.IsDir() {
 		return fail(p.Rel, syscall.EEXIST)
+	}
+	for above := path.Dir(p.Rel); above != "."; above = path.Dir(above) {
+		if info, err := w.root.Lstat(above); err == nil && !info.IsDir() {
+			return fail(p.Rel, syscall.ENOTDIR)
+		}
 	}
 	return nil
 }

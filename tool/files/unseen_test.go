@@ -117,6 +117,7 @@ func TestPreviewHasTheErrorsOfAllTools(t *testing.T) {
 		call("move", "from", "missing", "to", "x"), call("move", "from", "a", "to", "d/b"),
 		call("move", "from", "a", "to", "../x"), call("move", "from", "a", "to", "d/b", "overwrite", true),
 		call("remove", "path", "d"), call("remove", "path", "."), call("write", "path", "a", "content", ""),
+		call("make_directory", "path", "a/b"),
 	} {
 		_, err := ws.Preview(t.Context(), &tool.Invocation{Call: c, Arguments: json.RawMessage(c.Arguments)})
 		require.Error(t, err, c)
