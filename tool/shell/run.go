@@ -42,6 +42,10 @@ func run(ctx context.Context, bash, dir, command string, o options) (output, err
 		return output{}, endedEarly(out.Output, context.Cause(ctx))
 	case killed && out.ExitCode < 0:
 		return output{}, endedEarly(out.Output, errStopped)
+	case out.ExitCode < 0 && !out.TimedOut && cmd.ProcessState != nil:
+		// bash replaces itself with the last program, so nobody else reports that one's crash.
+		out.Output += fmt.Sprintf("\n[%v]", cmd.ProcessState)
+		return out, nil
 	case err == nil, out.TimedOut, errors.As(err, &exit), errors.Is(err, osexec.ErrWaitDelay):
 		return out, nil
 	}

@@ -181,3 +181,10 @@ func TestAKilledCommandSkipsItsDependents(t *testing.T) {
 		assert.Equal(t, want, results[1].Code, first)
 	}
 }
+
+// bash does not report the signal of its last program, because it has replaced itself with that.
+func TestACrashIsNamed(t *testing.T) {
+	ostest.NeedUnix(t, "signals")
+	result := runCommand(t, t.Context(), newRoot(t), arguments{Command: "printf begun; kill -KILL $$"})
+	assert.Equal(t, "begun\n[signal: killed]\n[exit code -1]", result.Text())
+}
