@@ -19,3 +19,13 @@ func TestAlwaysEndsWithTheCommand(t *testing.T) {
 		assert.Zero(t, p.Sees("Done.").ExitCode())
 	}
 }
+
+func TestThePersonLearnsThatWordsAfterAYesAreNotPassedOn(t *testing.T) {
+	t.Parallel()
+	m := agenttest.NewModel(t)
+	p := agenttest.Start(t, agentIn(t, t.TempDir(), m.URL, "Work."))
+	m.Next().Call(`write {"path":"a","content":"1"}`)
+	p.Sees("Run it? ").Types("yes, but then stop\r")
+	m.Next("a: created").Say("Done.")
+	assert.Zero(t, p.Sees("The model does not get the words after a yes", "Done.").ExitCode())
+}

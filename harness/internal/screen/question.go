@@ -48,6 +48,9 @@ func (s *Screen) Approve(ctx context.Context, q tool.Question, p Preview) (tool.
 		case !s.keys.terminal: // a pipe has one line for each question
 			return tool.Answer{Allow: strings.HasPrefix(word, "y")}, nil
 		case word == "y" || word == "yes":
+			if rest != "" {
+				fmt.Fprint(s.out, wrap(wordsAfterYes, s.out.Width))
+			}
 			return tool.Answer{Allow: true}, nil
 		case (word == "a" || word == "allow" || word == "always") && rest == "": // not "a test is missing"
 			return tool.Answer{Allow: true, Session: true}, nil
@@ -56,6 +59,8 @@ func (s *Screen) Approve(ctx context.Context, q tool.Question, p Preview) (tool.
 		}
 	}
 }
+
+const wordsAfterYes = "The model does not get the words after a yes.\n"
 
 // pipedQuestion is a whole line, because the program that answers may read lines.
 const pipedQuestion = "\nRun it? [y]es, [n]o\n"
