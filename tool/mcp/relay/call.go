@@ -24,7 +24,7 @@ type call struct {
 	ticket    *order.Ticket
 	isRepeat  bool            // it has the ticket of an earlier request, which has entered
 	placeKept bool            // the ticket outlives the request
-	open      context.Context // is done when the request is closed
+	open      context.Context // is done when the request is closed, or gives up its claims
 	cancel    context.CancelFunc
 }
 
@@ -47,7 +47,7 @@ func (r *relay) startCall(q *request, m link.Message) {
 	r.watchQuestions(q)
 	r.tasks.Go(func() {
 		r.sendInTurn(ctx, q, m)
-		<-ctx.Done() // the request is closed
+		<-c.open.Done()
 		if !c.placeKept {
 			c.ticket.Leave()
 		}

@@ -18,8 +18,9 @@ func (r *relay) closeInput(ctx context.Context) {
 		if !q.sent {
 			r.refuse(q, fmt.Errorf("the client has closed the connection, and no call started for %v", grace))
 		} else if q.call != nil {
-			// Nobody is left to cancel a call that hangs.
-			r.after(q, r.config.cancelWait(), func() { r.close(q) })
+			// Nobody is left to cancel a call that hangs. It only gives up its claims, so that it
+			// still gets an error if the server ends without an answer.
+			r.after(q, r.config.cancelWait(), q.call.cancel)
 		}
 	}
 	r.mu.Unlock()

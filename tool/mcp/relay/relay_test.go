@@ -177,6 +177,8 @@ func TestTheEndOfInputFollowsTheCallsThatWait(t *testing.T) {
 		w.clientGetsErrors(map[int]string{3: "the client has closed the connection"})
 		time.Sleep(grace)
 		assert.False(w, w.holdsClaims())
+		w.server.End()
+		w.clientGetsErrors(map[int]string{2: "may have had an effect"})
 	})
 }
 
