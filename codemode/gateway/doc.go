@@ -42,7 +42,7 @@
 // # Limits
 //
 // At most 64 calls of a client run at once or wait for it to read their results, and 500 requests
-// can be without a response. A result or request can have 16 MB; a larger one fails its call.
-// A request with the id of an open one is refused. With a [sdk.StdioTransport] or
-// [sdk.IOTransport], a line that is no message gets an error response.
+// can be without a response. The calls that wait can have 128 MB together. A result or request can
+// have 16 MB; a larger one fails its call. A request with the id of an open one is refused. With a
+// [sdk.StdioTransport] or [sdk.IOTransport], a line that is no message gets an error response.
 package gateway

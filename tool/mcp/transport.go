@@ -32,7 +32,8 @@ func (c *connection) openTransport() (_ sdk.Transport, err error) {
 		return nil, err
 	}
 	reader := link.Reader{Peer: link.TheServer, Limit: link.MaxDecoded, Warn: s.logProblem}
-	return &link.Transport{In: lines, Out: lines, Reader: reader, Close: func() { _ = lines.End() }}, nil
+	end := func(error) { _ = lines.End() }
+	return &link.Transport{In: lines, Out: lines, Reader: reader, Close: end}, nil
 }
 
 func (s *server) address() link.Address {

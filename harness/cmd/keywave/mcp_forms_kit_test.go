@@ -19,6 +19,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -90,6 +91,12 @@ func (c *mockCall) result(result string) {
 	c.write(fmt.Sprintf(`{"jsonrpc":"2.0","id":%s,"result":%s}`, c.ID, result))
 }
 
+func (c *mockCall) progress(members string) {
+	const format = `{"jsonrpc":"2.0","method":"notifications/progress",` +
+		`"params":{"progressToken":%s,%s}}`
+	c.write(fmt.Sprintf(format, c.Params.Meta.ProgressToken, members))
+}
+
 func (c *mockCall) answer(text string) {
 	c.result(`{"content":[{"type":"text","text":"` + text + `"}]}`)
 }
@@ -136,7 +143,7 @@ func (s *mockServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	lines := make(chan string, 10)
 	c := &mockCall{write: func(line string) { lines <- line }, hangUp: hangUp}
 	body, _ := io.ReadAll(r.Body)
-	if c.decode(body) != nil || c.ID == nil {
+	if c.decode(body) != nil || c.ID == nil || c.Method == "" {
 		w.WriteHeader(http.StatusAccepted)
 		return
 	}
@@ -209,11 +216,16 @@ type formClient struct {
 	input    io.WriteCloser
 	lastID   int
 	messages chan []tool.Call
+
+	printed      chan string   // lines that are no messages
+	toolsChanged chan struct{} // gets a value when the list is out of date
+	kill         func() (stderr string)
 }
 
 // startForm starts keywave in a directory of its own.
 func startForm(t *testing.T, f form, server serverEntry, stateDir string, o formOptions) *formClient {
 	c := &formClient{form: f, received: make(chan string, 1000), messages: make(chan []tool.Call, 1)}
+	c.printed, c.toolsChanged = make(chan string, 100), make(chan struct{}, 1)
 	o.scope, o.cancelWait = cmp.Or(o.scope, "machine"), cmp.Or(o.cancelWait, time.Hour)
 	cmd := relayCommand(t)
 	cmd.Dir = t.TempDir()
@@ -230,24 +242,38 @@ func startForm(t *testing.T, f form, server serverEntry, stateDir string, o form
 		t.Cleanup(model.Close)
 		cmd.Args = []string{cmd.Path, "agent", "--mcp", server.configFile(t, o), "--model", "m", "--base-url", model.URL,
 			"--no-log", "--max-steps", "10000", fmt.Sprint("--yes=", !o.asks), "Work."}
-		startUntilCleanup(t, cmd)
+		// The model is silent until a scenario needs this agent, which must not ask again.
+		cmd.Args = append(cmd.Args, "--silence", "24h")
+		c.kill = startUntilCleanup(t, cmd)
 	}
 	c.tools = receiveSoon(t, c.received)
+	// --config waits only some seconds for a server, and announces the tools of a slower one later.
+	for f == configForm && !strings.Contains(c.tools, "s__") {
+		receiveSoon(t, c.toolsChanged)
+		c.request("tools/list", "{}")
+		c.tools = receiveSoon(t, c.received)
+	}
 	return c
 }
 
-func startUntilCleanup(t *testing.T, cmd *exec.Cmd) {
+// startUntilCleanup returns a function that ends the process sooner.
+func startUntilCleanup(t *testing.T, cmd *exec.Cmd) (kill func() (stderr string)) {
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	require.NoError(t, cmd.Start())
-	t.Cleanup(func() {
+	kill = sync.OnceValue(func() string {
 		cmd.Process.Kill()
 		cmd.Wait()
-		assert.NotContains(t, stderr.String(), "DATA RACE")
+		return stderr.String()
+	})
+	t.Cleanup(func() {
+		logged := kill()
+		assert.NotContains(t, logged, "DATA RACE")
 		if t.Failed() {
-			t.Logf("%s:\n%s", cmd.Args[1:3], &stderr)
+			t.Logf("%s:\n%s", cmd.Args[1:3], logged)
 		}
 	})
+	return kill
 }
 
 func (s serverEntry) relayArguments(t *testing.T, o formOptions) []string {
@@ -273,12 +299,10 @@ func (c *formClient) connect(t *testing.T, cmd *exec.Cmd) {
 	require.NoError(t, err)
 	c.input, err = cmd.StdinPipe()
 	require.NoError(t, err)
-	startUntilCleanup(t, cmd)
+	c.kill = startUntilCleanup(t, cmd)
 	go func() {
 		for lines := bufio.NewScanner(output); lines.Scan(); {
-			if line := lines.Text(); strings.Contains(line, `"jsonrpc"`) && !strings.Contains(line, "list_changed") {
-				c.received <- line
-			}
+			c.receive(lines.Text())
 		}
 	}()
 	c.request("initialize", `{"protocolVersion":"2025-06-18","capabilities":{},"clientInfo":{"name":"test","version":"1"}}`)
@@ -287,9 +311,28 @@ func (c *formClient) connect(t *testing.T, cmd *exec.Cmd) {
 	c.request("tools/list", "{}")
 }
 
+func (c *formClient) receive(line string) {
+	switch {
+	case !strings.Contains(line, `"jsonrpc"`):
+		c.printed <- line
+	case strings.Contains(line, "list_changed"):
+		select {
+		case c.toolsChanged <- struct{}{}:
+		default:
+		}
+	default:
+		c.received <- line
+	}
+}
+
 func (c *formClient) request(method, params string) {
 	c.lastID++
 	fmt.Fprintf(c.input, `{"jsonrpc":"2.0","id":%d,"method":%q,"params":%s}`+"\n", c.lastID, method, params)
+}
+
+func (c *formClient) callWithProgress(name string) {
+	params := fmt.Sprintf(`{"name":%q,"_meta":{"progressToken":7}}`, c.toolName(name))
+	c.request("tools/call", params)
 }
 
 func (c *formClient) cancelLast() {

@@ -59,7 +59,19 @@ func (s formTrial) change(c *formClient) {
 	s.finish(c, s.nextCall())
 }
 
-const briefWait = 200 * time.Millisecond
+func (s formTrial) needExhaustive(why string) {
+	s.Helper()
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+		s.Skip(why + "; set KEYWAVE_EXHAUSTIVE=1")
+	}
+}
+
+const (
+	briefWait = 200 * time.Millisecond
+
+	// callTimeout also runs while a call is being sent, which takes a while on a busy machine.
+	callTimeout = 3 * time.Second
+)
 
 var (
 	formsWithClient  = []form{relayForm, configForm}
@@ -110,14 +122,12 @@ var formScenarios = []struct {
 	{name: "a waiting call says why", forms: formsWithClient, transport: "stdio", run: func(s formTrial) {
 		s.other.send("change")
 		holder := s.nextCall()
-		s.client.request("tools/call", fmt.Sprintf(`{"name":%q,"_meta":{"progressToken":7}}`, s.client.toolName("change")))
+		s.client.callWithProgress("change")
 		s.gets(s.client, `waits for call \d+ of keywave mcp in process \d+`)
 		s.finish(s.other, holder)
 		call := s.nextCall()
-		for n := range 2 {
-			const format = `{"jsonrpc":"2.0","method":"notifications/progress","params":{"progressToken":%s,"progress":%d}}`
-			call.write(fmt.Sprintf(format, call.Params.Meta.ProgressToken, n))
-		}
+		call.progress(`"progress":0`)
+		call.progress(`"progress":1`)
 		s.gets(s.client, `"progress":1`)
 		s.finish(s.client, call)
 	}},
@@ -144,15 +154,60 @@ var formScenarios = []struct {
 		s.finish(s.client, call)
 		s.finish(s.other, s.nextCall())
 	}},
+	{name: "a line of a log is logged", forms: formsWithClient, options: &formOptions{},
+		run: func(s formTrial) {
+			s.client.send("change")
+			call := s.nextCall()
+			call.write("Listening")
+			s.finish(s.client, call)
+			passesOutputOn := s.client.form == relayForm && s.server.url == ""
+			assert.Equal(s, passesOutputOn, len(s.client.printed) > 0)
+			stderr := s.client.kill()
+			assert.Regexp(s, "a line of the server is no JSON-RPC message: .*Listening", stderr)
+		}},
+	{name: "an answer can have unused members with null", run: func(s formTrial) {
+		const format = `{"jsonrpc":"2.0","id":%s,"method":null,"error":null,"result":%s}`
+		s.client.send("change")
+		call := s.nextCall()
+		call.write(fmt.Sprintf(format, call.ID, `{"content":[{"type":"text","text":"finished"}]}`))
+		s.gets(s.client, "finished")
+	}},
+	{name: "an answer to another id ends no call", run: func(s formTrial) {
+		s.client.send("change")
+		call := s.nextCall()
+		call.write(fmt.Sprintf(`{"jsonrpc":"2.0","id":%s.5,"result":{}}`, call.ID))
+		if s.client.form == relayForm {
+			s.gets(s.client, `\.5`)
+		}
+		s.finish(s.client, call)
+	}},
 	{name: "a damaged answer fails its call", run: func(s formTrial) {
 		s.client.send("change")
 		s.nextCall().result(`{"content":[`)
 		s.gets(s.client, "the call has run, but the answer is not valid JSON")
 	}},
 	{name: "a result with NaN is delivered", run: func(s formTrial) {
-		s.client.send("change")
-		s.nextCall().result(`{"content":[{"type":"text","text":"finished"}],"structuredContent":{"mean":NaN}}`)
-		s.gets(s.client, "finished")
+		const result = `"result":{"content":[],"structuredContent":{"mean":NaN}}`
+		want := `"mean\\?":null` // the model gets it within a text
+		if s.client.form == relayForm {
+			want = `"mean":NaN`
+		}
+		for _, format := range []string{
+			`{"jsonrpc":"2.0","id":%s,` + result + `}`,
+			`{` + result + `,"jsonrpc":"2.0","id":%s}`,
+		} {
+			s.client.send("change")
+			call := s.nextCall()
+			call.write(fmt.Sprintf(format, call.ID))
+			s.gets(s.client, want)
+		}
+	}},
+	{name: "progress with Infinity is delivered", forms: formsWithClient, run: func(s formTrial) {
+		s.client.callWithProgress("stop") // it never has a wait to report
+		call := s.nextCall()
+		call.progress(`"progress":1,"total":Infinity`)
+		s.gets(s.client, `"progress":1`)
+		s.finish(s.client, call)
 	}},
 	{name: "a call with NaN arrives unchanged", forms: formsWithClient, run: func(s formTrial) {
 		const arguments = `{"path":NaN,"a":[-Infinity,"NaN"]}`
@@ -199,10 +254,52 @@ var formScenarios = []struct {
 		s.gets(s.client, "-32600.*the same id")
 		s.finish(s.client, first)
 	}},
+	{name: "an error of the client gets no answer", forms: formsWithClient, run: func(s formTrial) {
+		const line = `{"jsonrpc":"2.0","id":null,"error":{"code":-32700,"message":"?"}}`
+		fmt.Fprintln(s.client.input, line)
+		s.change(s.client)
+	}},
+	{name: "the calls of a batch run separately", forms: formsWithClient, run: func(s formTrial) {
+		const call = `{"jsonrpc":"2.0","id":%q,"method":"tools/call","params":{"name":%q}}`
+		name := s.client.toolName("change")
+		fmt.Fprintf(s.client.input, "["+call+","+call+"]\n", "one", name, "two", name)
+		first := s.nextCall()
+		s.noCall()
+		s.finish(s.client, first)
+		s.finish(s.client, s.nextCall())
+	}},
+	{name: "too many requests are refused", forms: formsWithClient, options: &formOptions{},
+		run: func(s formTrial) {
+			s.needExhaustive("it makes 10,000 calls")
+			limit := map[form]int{relayForm: 10_000, configForm: 500}[s.client.form]
+			s.other.send("change")
+			holder := s.nextCall()
+			s.client.send(slices.Repeat([]string{"change"}, limit+1)...)
+			s.gets(s.client, fmt.Sprintf(`"id":%d,.*not sent: %d requests`, s.client.lastID, limit))
+			s.client.kill()
+			s.finish(s.other, holder)
+		}},
+	{name: "too much waiting data is refused", forms: formsWithClient, options: &formOptions{},
+		run: func(s formTrial) {
+			s.needExhaustive("it sends 150 MB")
+			s.other.send("change")
+			holder := s.nextCall()
+			padding := strings.Repeat(" ", 15<<20)
+			large := fmt.Sprintf(`{"name":%q%s}`, s.client.toolName("change"), padding)
+			for range 9 {
+				s.client.request("tools/call", large)
+			}
+			const refusal = `"id":%d,.*not sent: the calls that wait are larger than 128 MB`
+			s.gets(s.client, fmt.Sprintf(refusal, s.client.lastID))
+			s.finish(s.other, holder)
+			s.nextCall()
+			s.client.request("tools/call", large) // it fits, because the first call no longer waits
+			s.client.request("ping", "{}")
+			s.gets(s.client, `"result"`)
+			s.client.kill()
+		}},
 	{name: "a message that is too large fails its call", run: func(s formTrial) {
-		if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
-			s.Skip("it moves a gigabyte; set KEYWAVE_EXHAUSTIVE=1")
-		}
+		s.needExhaustive("it moves a gigabyte")
 		large := strings.Repeat("x", 129<<20)
 		s.client.send("change")
 		s.nextCall().answer(large)
@@ -228,12 +325,12 @@ var formScenarios = []struct {
 		s.client.cancelLast()
 	}},
 	{name: "a timeout keeps the claims", forms: formsWithEntries, transport: "stdio",
-		options: &formOptions{timeout: time.Second, cancelWait: briefWait}, run: func(s formTrial) {
+		options: &formOptions{timeout: callTimeout, cancelWait: briefWait}, run: func(s formTrial) {
 			began := time.Now()
 			s.client.send("change")
 			s.nextCall()
 			s.change(s.other)
-			assert.GreaterOrEqual(s, time.Since(began), time.Second+briefWait)
+			assert.GreaterOrEqual(s, time.Since(began), callTimeout+briefWait)
 			s.gets(s.client, "may have had an effect")
 		}},
 	{name: "a lost connection keeps the claims", transport: "http", options: &formOptions{cancelWait: briefWait}, run: func(s formTrial) {

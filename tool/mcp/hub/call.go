@@ -29,7 +29,8 @@ func (s *session) run(ctx context.Context, r *sdk.CallToolRequest) (sdk.Result, 
 	defer cancel()
 	defer context.AfterFunc(s.ctx, cancel)()
 	s.roots.wait(ctx)
-	ticket := s.conn.ticket(r) // the connection leaves it, with the response
+	open := s.conn.find(r)
+	ticket := open.ticket // the connection leaves it, with the response
 	c := &call{session: s, params: r.Params, caller: exec.Caller{Lane: clientName(r.Session), Call: ticket.Index()}}
 	c.progress.start(ctx, r, c.isProgram())
 	defer c.progress.end()
@@ -39,6 +40,7 @@ func (s *session) run(ctx context.Context, r *sdk.CallToolRequest) (sdk.Result, 
 	if err := ticket.Enter(ctx, c.hold(r.Params.Name, r.Params.Arguments)); err != nil {
 		return nil, err
 	}
+	open.stopWaiting()
 	if s.direct.Lookup(r.Params.Name) != nil {
 		return c.forward(order.OnSent(ctx, ticket.Sent))
 	}

@@ -28,8 +28,15 @@ type connection struct {
 	sdk.Connection
 	session *session
 	open    sync.Map     // the *sdk.RequestExtra of each open request, by its id
-	tickets sync.Map     // the *order.Ticket of each call by its Extra: before v1.9, the SDK hides the id
+	calls   sync.Map     // each *openCall by its Extra: before v1.9, the SDK hides the id
 	pending atomic.Int64 // requests whose response has not been written
+	waiting atomic.Int64 // bytes of the calls that wait
+}
+
+// An openCall is a call that has no response yet.
+type openCall struct {
+	ticket      *order.Ticket
+	stopWaiting func() // takes it out of connection.waiting; it can be called more than once
 }
 
 // connect connects to the client. If it speaks in lines, package link reads them.
@@ -53,7 +60,11 @@ func (s *session) lines(in io.Reader, out io.Writer, limit int, closeBoth func()
 		limit = math.MaxInt
 	}
 	reader := link.Reader{Peer: link.TheClient, Limit: cmp.Or(limit, link.MaxDecoded), Warn: s.warn}
-	return &link.Transport{In: in, Out: out, Close: closeBoth, Reader: reader}
+	end := func(cause error) {
+		s.end(cause) // Read does not notice it while it writes a refusal
+		closeBoth()
+	}
+	return &link.Transport{In: in, Out: out, Close: end, Reader: reader}
 }
 
 // Connect implements [sdk.Transport].
@@ -83,13 +94,33 @@ func (c *connection) accept(ctx context.Context, r *jsonrpc.Request) bool {
 		c.refuse(ctx, r, link.TooManyRequests(maxPending))
 		return false
 	}
+	isCall := r.Method == "tools/call"
+	if isCall && !c.hasRoomFor(r) {
+		c.refuse(ctx, r, link.TooMuchWaiting())
+		return false
+	}
 	r.Extra = new(sdk.RequestExtra)
-	if r.Method == "tools/call" {
-		c.tickets.Store(r.Extra, c.session.reserve(r.Params))
+	if isCall {
+		c.calls.Store(r.Extra, c.openCall(r))
 	}
 	c.pending.Add(1)
 	c.open.Store(r.ID, r.Extra)
 	return true
+}
+
+// hasRoomFor accepts any call that would wait alone, because a transport can allow larger messages.
+func (c *connection) hasRoomFor(r *jsonrpc.Request) bool {
+	waiting := c.waiting.Load()
+	return waiting == 0 || waiting+int64(len(r.Params)) <= link.MaxWaiting
+}
+
+func (c *connection) openCall(r *jsonrpc.Request) *openCall {
+	size := int64(len(r.Params))
+	c.waiting.Add(size)
+	return &openCall{
+		ticket:      c.session.reserve(r.Params),
+		stopWaiting: sync.OnceFunc(func() { c.waiting.Add(-size) }),
+	}
 }
 
 // refuse does not use c.Write, which would end an open request with the same id.
@@ -97,10 +128,10 @@ func (c *connection) refuse(ctx context.Context, r *jsonrpc.Request, why *link.F
 	_ = c.Connection.Write(ctx, &jsonrpc.Response{ID: r.ID, Error: why.Wire()})
 }
 
-// ticket returns the ticket of a call that has no response yet.
-func (c *connection) ticket(r *sdk.CallToolRequest) *order.Ticket {
-	ticket, _ := c.tickets.Load(r.Extra)
-	return ticket.(*order.Ticket)
+// find returns the call that a handler has been given.
+func (c *connection) find(r *sdk.CallToolRequest) *openCall {
+	found, _ := c.calls.Load(r.Extra)
+	return found.(*openCall)
 }
 
 // Write implements [sdk.Connection].
@@ -108,10 +139,11 @@ func (c *connection) Write(_ context.Context, m jsonrpc.Message) error {
 	if r, ok := m.(*jsonrpc.Response); ok {
 		if extra, open := c.open.LoadAndDelete(r.ID); open {
 			defer c.pending.Add(-1)
-			if found, isCall := c.tickets.LoadAndDelete(extra); isCall {
-				ticket := found.(*order.Ticket)
-				ticket.Sent() // if the SDK has refused the call
-				defer ticket.Leave()
+			if found, isCall := c.calls.LoadAndDelete(extra); isCall {
+				call := found.(*openCall)
+				call.stopWaiting()
+				call.ticket.Sent() // if the SDK has refused the call
+				defer call.ticket.Leave()
 			}
 		}
 	}

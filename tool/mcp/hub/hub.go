@@ -14,6 +14,7 @@ import (
 
 	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/mcp"
+	"github.com/keywave-go/keywave/tool/mcp/internal/link"
 )
 
 // A Config says what a client is offered. The fields that have no comment are those of
@@ -48,8 +49,12 @@ func Run(ctx context.Context, c Config, client sdk.Transport) error {
 		return err
 	}
 	<-s.ctx.Done()
-	if err := context.Cause(s.ctx); !errors.Is(err, io.EOF) && ctx.Err() == nil {
-		return fmt.Errorf("read from the client: %w", err)
+	cause := context.Cause(s.ctx)
+	switch {
+	case errors.Is(cause, io.EOF), ctx.Err() != nil:
+		return nil
+	case errors.Is(cause, link.ErrStalled):
+		return fmt.Errorf("write to the client: %w", cause)
 	}
-	return nil
+	return fmt.Errorf("read from the client: %w", cause)
 }

@@ -19,7 +19,7 @@ import (
 
 // MCP.md states these limits.
 const (
-	maxBytes    = 128 << 20        // of a message, of all calls that wait, and of each outbox
+	maxBytes    = 128 << 20        // of a message, and of each outbox
 	maxRequests = 10_000           // without a response
 	grace       = 30 * time.Second // for a call that may never get its turn
 	repeatWait  = 2 * time.Minute  // for a person to give the input that a call needs

@@ -38,9 +38,8 @@ func (r *relay) open(m link.Message) *link.Failure {
 		return link.RepeatedID()
 	case len(r.requests)+len(r.kept) >= maxRequests:
 		return link.TooManyRequests(maxRequests)
-	case m.IsCall() && r.waiting+len(m.Line) > maxBytes:
-		cause := fmt.Sprintf("the calls that wait are larger than %d MB", maxBytes>>20)
-		return &link.Failure{Outcome: link.NotRun, Cause: cause, Code: link.CodeInvalid}
+	case m.IsCall() && r.waiting+len(m.Line) > link.MaxWaiting:
+		return link.TooMuchWaiting()
 	}
 	q := &request{id: m.ID, method: m.Method, sent: !m.IsCall()}
 	r.requests[m.ID] = q

@@ -78,6 +78,15 @@ func RepeatedID() *Failure {
 	return &Failure{Outcome: NotRun, Cause: cause, Code: CodeInvalid}
 }
 
+// MaxWaiting is how many bytes the waiting calls of a client can have together.
+const MaxWaiting = 128 << 20
+
+// TooMuchWaiting refuses a call that would exceed [MaxWaiting].
+func TooMuchWaiting() *Failure {
+	cause := fmt.Sprintf("the calls that wait are larger than %d MB", MaxWaiting>>20)
+	return &Failure{Outcome: NotRun, Cause: cause, Code: CodeInvalid}
+}
+
 // TooManyRequests refuses a request of a client that is at its limit.
 func TooManyRequests(limit int) *Failure {
 	cause := fmt.Sprintf("%d requests have no response yet", limit)

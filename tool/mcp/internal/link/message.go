@@ -25,6 +25,7 @@ type Message struct {
 	isJSONRPC    bool // it has "jsonrpc": "2.0", which tells it from a line of a log
 	hasOutcome   bool // it has a result or an error, even a damaged one
 	hasWrongType bool // of its id or its method
+	hasNaN       bool // or Infinity, in Line; the members have null in their place
 }
 
 // IsRequest reports whether the message wants a response.

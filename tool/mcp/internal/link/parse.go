@@ -28,8 +28,9 @@ func parse(line []byte) (Packet, bool) {
 	packet := Packet{Line: line}
 	for _, part := range parts {
 		m, err := parseObject(part)
-		if err != nil && m.isJSONRPC {
+		if err != nil && err != errNoObject {
 			m, err = parseObject(withoutNaN(part))
+			m.hasNaN = true
 		}
 		if err != nil || !m.isWellFormed() {
 			return Packet{}, false

@@ -1,11 +1,14 @@
 package link
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"sync"
 
+	"github.com/go-json-experiment/json"
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 )
@@ -18,14 +21,14 @@ const MaxDecoded = 16 << 20
 type Transport struct {
 	In     io.Reader
 	Out    io.Writer
-	Close  func()
-	Reader Reader // without Reply
+	Close  func(cause error) // is called once: with io.EOF, or with [ErrStalled]
+	Reader Reader            // without Reply
 }
 
 // Connect implements [sdk.Transport].
 func (t *Transport) Connect(context.Context) (sdk.Connection, error) {
 	c := &sdkConnection{
-		out: t.Out, close: sync.OnceFunc(t.Close), reader: t.Reader,
+		out: t.Out, close: t.Close, reader: t.Reader,
 		incoming: make(chan jsonrpc.Message), writing: make(chan struct{}, 1),
 	}
 	c.open, c.end = context.WithCancelCause(context.Background())
@@ -39,7 +42,8 @@ func (t *Transport) Connect(context.Context) (sdk.Connection, error) {
 
 type sdkConnection struct {
 	out      io.Writer
-	close    func()
+	close    func(cause error)
+	closed   sync.Once
 	reader   Reader
 	incoming chan jsonrpc.Message
 	writing  chan struct{} // a lock for which a cancelled writer does not wait
@@ -60,28 +64,43 @@ func (c *sdkConnection) deliver(packet Packet) bool {
 	return true
 }
 
-// decode treats a message that the SDK cannot read as a bad line.
+// decode treats a message that the SDK cannot use as a bad line. It returns nil to leave one out.
 func (c *sdkConnection) decode(m Message) jsonrpc.Message {
-	decoded, err := jsonrpc.DecodeMessage(m.Line)
-	if err != nil && m.IsResponse() { // the rest of a result is still worth having
-		decoded, err = jsonrpc.DecodeMessage(withoutNaN(m.Line))
+	if m.Method == "" && m.ID == "" { // an answer to it could be answered in turn, without end
+		const format = "a response of the %s has no id: %.200q"
+		c.reader.Warn(fmt.Sprintf(format, c.reader.Peer, bytes.TrimSpace(m.Line)))
+		return nil
 	}
-	if err != nil && m.IsCall() { // null in place of NaN would make it another call
-		decoded, err = jsonrpc.DecodeMessage(protectNaN(m.Line))
-	}
-	if request, ok := decoded.(*jsonrpc.Request); ok {
-		protectIDs(request, m)
-	}
-	if err == nil {
+	decoded, usable := forSDK(m)
+	if usable {
 		return decoded
 	}
 	line := frame{data: m.Line}
-	replacement, replaced := c.reader.reject(line, examine(line))
+	bad := examine(line)
+	bad.Message = m // examine reads only the ends of the line
+	replacement, replaced := c.reader.reject(line, bad)
 	if !replaced {
 		return nil
 	}
-	decoded, _ = jsonrpc.DecodeMessage(replacement.Line)
+	decoded, _ = forSDK(replacement.Messages[0])
 	return decoded
+}
+
+// forSDK converts a message. The SDK's own decoder would disagree with the relay on what some lines
+// are: it takes a response with "method": null for a request, and rounds ids.
+func forSDK(m Message) (_ jsonrpc.Message, usable bool) {
+	if m.Method != "" {
+		params, usable := protectParams(m)
+		return &jsonrpc.Request{ID: protectID(m.ID), Method: m.Method, Params: params}, usable
+	}
+	response := &jsonrpc.Response{ID: protectID(m.ID), Result: []byte(m.Result)}
+	if m.Error == nil {
+		return response, true
+	}
+	wire := new(jsonrpc.Error)
+	err := json.Unmarshal(m.Error, wire, lenient)
+	response.Error = wire
+	return response, err == nil
 }
 
 func (c *sdkConnection) Read(ctx context.Context) (jsonrpc.Message, error) {
@@ -113,13 +132,18 @@ func (c *sdkConnection) writeLine(ctx context.Context, line []byte) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	return WriteLine(c.out, line, c.end)
+	// The SDK would not close the connection until this write has returned.
+	return WriteLine(c.out, line, c.closeWith)
 }
 
 func (c *sdkConnection) Close() error {
-	c.end(io.EOF)
-	c.close()
+	c.closeWith(io.EOF)
 	return nil
+}
+
+func (c *sdkConnection) closeWith(cause error) {
+	c.end(cause)
+	c.closed.Do(func() { c.close(cause) })
 }
 
 func (c *sdkConnection) SessionID() string { return "" }

@@ -45,15 +45,27 @@ func protectNaN(line []byte) []byte {
 	})
 }
 
-// protectIDs keeps the SDK from answering or cancelling one request in place of another.
-func protectIDs(request *jsonrpc.Request, m Message) {
-	if wouldBeRounded(m.ID) {
-		request.ID, _ = jsonrpc.MakeID(standInMark + m.ID)
+// protectParams returns the params for the SDK. It reports false for a call with too many NaN.
+func protectParams(m Message) (params []byte, usable bool) {
+	if m.IsCall() && m.hasNaN { // null in place of NaN would make it another call
+		params = Raw(protectNaN(m.Line), "params")
+		return params, params != nil
 	}
 	cancelled := m.Cancels()
 	if wouldBeRounded(cancelled) {
-		request.Params = fmt.Appendf(nil, `{"requestId":"%s%s"}`, standInMark, cancelled)
+		return fmt.Appendf(nil, `{"requestId":"%s%s"}`, standInMark, cancelled), true
 	}
+	return m.Params, true
+}
+
+// protectID keeps the SDK from answering, cancelling or ending one request in place of another.
+func protectID(id string) jsonrpc.ID {
+	value := Member[any]([]byte(id)) // nil, a string or a float64
+	if wouldBeRounded(id) {
+		value = standInMark + id
+	}
+	protected, _ := jsonrpc.MakeID(value)
+	return protected
 }
 
 // wouldBeRounded reports whether an id changes on the SDK's way through float64 to int64.
