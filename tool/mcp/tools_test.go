@@ -417,10 +417,20 @@ func TestHTTP(t *testing.T) {
 		_, _, err = start(t, web)
 		assert.ErrorContains(t, err, "Unauthorized")
 	}
-	closed := httptest.NewServer(nil)
-	closed.Close()
-	_, _, err := start(t, mcp.Server{Name: "web", URL: closed.URL})
+	_, _, err := start(t, mcp.Server{Name: "web", URL: "http://" + refusingAddress(t)})
 	assert.ErrorContains(t, err, "refused")
+}
+
+// refusingAddress returns the near end of a connection, where nothing listens. The port of a closed
+// listener could be given to another test.
+func refusingAddress(t *testing.T) string {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { listener.Close() })
+	conn, err := net.Dial("tcp", listener.Addr().String())
+	require.NoError(t, err)
+	t.Cleanup(func() { conn.Close() })
+	return conn.LocalAddr().String()
 }
 
 func TestFailedReadSkipsNoChange(t *testing.T) {

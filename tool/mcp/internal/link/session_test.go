@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 	"github.com/stretchr/testify/assert"
@@ -28,6 +30,24 @@ type testClient struct {
 func newTestClient(t *testing.T, handler http.HandlerFunc) *testClient {
 	server := dial(t, handler)
 	return &testClient{t: t, server: server, lines: bufio.NewReader(server)}
+}
+
+// newInMemoryClient is for a handler that does not stream.
+func newInMemoryClient(t *testing.T, handler http.HandlerFunc) *testClient {
+	address := Address{URL: "http://server.invalid", Limit: MaxDecoded, Warn: func(string) {}}
+	remote, err := Dial(address)
+	require.NoError(t, err)
+	remote.client.Transport = handlerTransport(handler)
+	t.Cleanup(func() { remote.End() })
+	return &testClient{t: t, server: remote, lines: bufio.NewReader(remote)}
+}
+
+type handlerTransport http.HandlerFunc
+
+func (h handlerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	recorder := httptest.NewRecorder()
+	h(recorder, r)
+	return recorder.Result(), nil
 }
 
 func (c *testClient) request(method, params string) string {
@@ -70,31 +90,37 @@ func TestOnlyALostSessionIsReplaced(t *testing.T) {
 		"the tool has failed":        {404, "tools/call", false, 2, 1},
 		"the server knows no ping":   {400, "tools/call", true, 2, 1},
 	} {
-		var sessions, posts atomic.Int32
-		c := newTestClient(t, func(w http.ResponseWriter, r *http.Request) {
-			m := readMessage(r)
-			if m.IsCall() {
-				posts.Add(1)
-			}
-			refuses := r.Header.Get("Mcp-Session-Id") == "1" && slices.Contains(strings.Fields(tt.refused), m.Method)
-			switch {
-			case r.Method == http.MethodDelete && r.Header.Get("Mcp-Session-Id") != "1":
-				sessions.Add(-1)
-			case refuses, tt.noPings && m.Method == "ping":
-				w.WriteHeader(tt.status)
-				respond(w, m, `"error":{"code":-32000,"message":"?"}`)
-			case m.Method == "initialize":
-				w.Header().Set("Mcp-Session-Id", fmt.Sprint(sessions.Add(1)))
-				fallthrough
-			default:
-				respond(w, m, `"result":{}`)
-			}
+		// In real time, a busy machine could exceed the limits for a ping or a DELETE.
+		synctest.Test(t, func(t *testing.T) {
+			var sessions, posts atomic.Int32
+			c := newInMemoryClient(t, func(w http.ResponseWriter, r *http.Request) {
+				m := readMessage(r)
+				if m.IsCall() {
+					posts.Add(1)
+				}
+				isFirst := r.Header.Get("Mcp-Session-Id") == "1"
+				refuses := isFirst && slices.Contains(strings.Fields(tt.refused), m.Method)
+				switch {
+				case r.Method == http.MethodDelete && !isFirst:
+					sessions.Add(-1)
+				case refuses, tt.noPings && m.Method == "ping":
+					w.WriteHeader(tt.status)
+					respond(w, m, `"error":{"code":-32000,"message":"?"}`)
+				case m.Method == "initialize":
+					w.Header().Set("Mcp-Session-Id", fmt.Sprint(sessions.Add(1)))
+					fallthrough
+				default:
+					respond(w, m, `"result":{}`)
+				}
+			})
+			c.request("initialize", "{}")
+			first := c.request("tools/call", "{}")
+			second := c.request("tools/call", "{}")
+			assert.Equal(t, tt.posts == 3, strings.Contains(first, `"result"`), name)
+			assert.Equal(t, tt.sessions == 2, strings.Contains(second, `"result"`), name)
+			assert.Equal(t, tt.posts, posts.Load(), name)
+			assert.Equal(t, tt.sessions, sessions.Load(), name)
 		})
-		c.request("initialize", "{}")
-		assert.Equal(t, tt.posts == 3, strings.Contains(c.request("tools/call", "{}"), `"result"`), name)
-		assert.Equal(t, tt.sessions == 2, strings.Contains(c.request("tools/call", "{}"), `"result"`), name)
-		assert.Equal(t, tt.posts, posts.Load(), name)
-		assert.Equal(t, tt.sessions, sessions.Load(), name)
 	}
 }
 
