@@ -31,7 +31,7 @@ func (l *Lane) lookUp(calls ...*call) {
 	defer lookups.Wait()
 	lookups.SetLimit(min(l.limit, len(calls)))
 	for _, c := range calls {
-		lookup := l.lookupOf(c, c.outdated)
+		lookup := l.lookupOf(c, c.needsLookup())
 		if lookup == nil {
 			continue
 		}
@@ -51,7 +51,7 @@ func (l *Lane) lookUp(calls ...*call) {
 // at the same time, because the lane waits for them.
 func (l *Lane) lookUpAgain(c *call) {
 	var others []*call
-	if c.outdated {
+	if c.needsLookup() {
 		others = slices.DeleteFunc(l.outdatedAndAdmitted(), func(other *call) bool { return other == c })
 	}
 	l.lookUp(append(others, c)...)
@@ -66,7 +66,7 @@ func (l *Lane) lookUpAgain(c *call) {
 func (l *Lane) outdatedAndAdmitted() (calls []*call) {
 	l.calling(-1, "Admission")
 	for _, c := range l.calls {
-		if !c.outdated || c.lookedUpEarly || c.state != waiting || len(calls) == l.limit {
+		if !c.needsLookup() || c.lookedUpEarly || c.state != waiting || len(calls) == l.limit {
 			continue
 		}
 		if _, blocked := l.admission.Blocked(c.index); !blocked {
@@ -118,7 +118,9 @@ func (p *Place) refreshLookup(ctx context.Context) {
 		p.lookup.class, p.lookup.err = class, err
 	})
 	class := p.lookup.class
-	outdates := func(settled classification) bool { return settled.canChange(p.index, class) }
+	outdates := func(settled classification) bool {
+		return settled.writesTo(class) || settled.makesCallsBefore(p.index)
+	}
 	if slices.ContainsFunc(missed, outdates) {
 		return // it is still due
 	}
@@ -136,7 +138,7 @@ func (t *tracker) watch(c *classification) {
 		t.watched = map[*classification]bool{}
 	}
 	t.watched[c] = true
-	c.outdated = false
+	c.outdated, c.doubtful = false, false
 }
 
 // recordSettled returns the calls that settle during a look-up. Which of them matter is known only
@@ -160,18 +162,21 @@ func (t *tracker) outdate(settled *classification) {
 		return // spares a look at all watched calls
 	}
 	for c := range t.watched {
-		if settled.canChange(c.index, c.class) {
+		if settled.makesCallsBefore(c.index) {
+			c.doubtful = true
+		}
+		if settled.writesTo(c.class) {
 			c.outdated = true
 			delete(t.watched, c)
 		}
 	}
 }
 
-// canChange reports whether the call of c can change the look-up of call i, which has the given
-// answer. The claims of a call that makes calls do not show what these write.
-func (c *classification) canChange(i int, answer plan.Call) bool {
-	if c.class.MakesCalls && c.index < i {
-		return true
-	}
-	return isWriter(c.class) && plan.Conflict(writesOf(c.class), answer)
+// writesTo reports whether the call writes something that another one claims.
+func (c *classification) writesTo(other plan.Call) bool {
+	return isWriter(c.class) && plan.Conflict(writesOf(c.class), other)
 }
+
+// makesCallsBefore reports whether the call comes before call i, and can write what its claims do
+// not show.
+func (c *classification) makesCallsBefore(i int) bool { return c.class.MakesCalls && c.index < i }

@@ -201,3 +201,47 @@ func TestE20ASubAgentOutdatesTheLookupsOfLaterCalls(t *testing.T) {
 		}
 	})
 }
+
+func TestASubAgentLetsNoPausedCallBlockUnrelatedOnes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, err := exec.NewGate()
+		require.NoError(t, err)
+		writes := func(key string) *exec.Place {
+			return g.ReserveContext("edit", func(context.Context) (plan.Call, error) { return plan.Writes(key), nil })
+		}
+		enter := func(p *exec.Place) *exec.Place {
+			_, err := p.Enter(t.Context())
+			require.NoError(t, err)
+			return p
+		}
+		agent := g.Reserve("agent", func() plan.Call { return subAgent })
+		paused, first, second := writes("a"), writes("b"), writes("b")
+		enter(agent)
+		enter(paused).Pause()
+		enter(first)
+		agent.Leave()
+		first.Leave()
+		enter(second).Leave()
+	})
+}
+
+func TestASubAgentCostsNoCallItsPlaceInAGroup(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		var s shop
+		s.owners.Store("order", "customer")
+		opts := []exec.Option{exec.In(exec.NewDomain()), exec.Group(semaphore.NewWeighted(1), "cancel")}
+		slow := work{tool: "cancel", class: plan.Free(), body: takes(time.Minute)}
+		var others sync.WaitGroup
+		defer others.Wait()
+		others.Go(func() { assert.NoError(t, w.one(t.Context(), slow, opts...)) })
+		others.Go(func() {
+			time.Sleep(10 * time.Second)
+			assert.NoError(t, w.one(t.Context(), slow, opts...))
+		})
+
+		start := time.Now()
+		message := []work{{class: subAgent, body: takes(20 * time.Second)}, s.cancel("order", takes(0))}
+		require.NoError(t, errors.Join(w(t.Context(), message, opts...)...))
+		assert.Equal(t, time.Minute, time.Since(start))
+	})
+}

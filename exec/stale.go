@@ -18,7 +18,13 @@ type classification struct {
 	probes []*plan.Entry[*classification] // in the same queue
 
 	outdated bool // its look-up must be repeated
+
+	// doubtful says that an earlier sub-agent has settled since the look-up, which must be repeated
+	// when the call has its turn. Until then the answer counts: a safe sub-agent promises no order.
+	doubtful bool
 }
+
+func (c *classification) needsLookup() bool { return c.outdated || c.doubtful }
 
 // A tracker knows which classifications can be out of date (E15).
 //
