@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
@@ -82,38 +83,56 @@ func TestHooksAreNotCheckedForClaims(t *testing.T) {
 	run(t, p, newSet(t, outer), call("outer", ""))
 }
 
-// Each question keeps the lane busy, so the first call gives up its claims again and again.
-func TestT11NoClaimIsHeldDuringManyQuestionsInOrder(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		pay := newTool(t, tool.Spec[file, string]{
-			Name: "pay",
-			ClassifyContext: func(_ context.Context, in file) (plan.Call, error) {
-				time.Sleep(time.Millisecond)
-				return plan.Writes(in.Path), nil
-			},
-			Run: func(ctx context.Context, _ file) (string, error) { return done(ctx) },
-		})
-		var message []tool.Call
-		for i := range 7 {
-			message = append(message, call("pay", fmt.Sprintf(`{"path":"%d"}`, i)))
-		}
-		tools, domain := newSet(t, pay), exec.In(exec.NewDomain())
-		p := &tool.Pipeline{
-			AskWhen: tool.AskInOrder,
-			Policy: func(context.Context, *tool.Invocation) (tool.Verdict, error) {
-				return tool.Verdict{Action: tool.Ask}, nil
-			},
-			Approve: func(context.Context, tool.Question) (tool.Answer, error) {
+// Questions, reviews and a slow policy keep the lane busy, so that calls with a look-up give up their
+// claims again and again.
+func TestT11NoClaimIsHeldDuringQuestionsAndReviews(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		duration := rapid.SampledFrom([]time.Duration{time.Millisecond, 150 * time.Millisecond, time.Second})
+		lookupTakes, policyTakes := duration.Draw(t, "look-up"), duration.Draw(t, "policy")
+		bodyTakes := duration.Draw(t, "body")
+		action := rapid.SampledFrom([]tool.Action{tool.Allow, tool.Ask}).Draw(t, "action")
+		rapid.SyncTest(t, func(t *rapid.T) {
+			pay := newTool(t, tool.Spec[file, string]{
+				Name: "pay",
+				ClassifyContext: func(_ context.Context, in file) (plan.Call, error) {
+					time.Sleep(lookupTakes)
+					return plan.Writes(in.Path), nil
+				},
+				Run: func(ctx context.Context, _ file) (string, error) {
+					time.Sleep(bodyTakes)
+					return done(ctx)
+				},
+			})
+			var message []tool.Call
+			for i := range 8 {
+				message = append(message, call("pay", fmt.Sprintf(`{"path":"%d"}`, i)))
+			}
+			tools, domain := newSet(t, pay), exec.In(exec.NewDomain())
+			takeLong := func() {
 				time.Sleep(time.Minute)
-				otherSession, cancel := context.WithTimeout(t.Context(), time.Second)
+				otherSession, cancel := context.WithTimeout(t.Context(), time.Minute)
 				defer cancel()
-				_, err := tool.Run(otherSession, tools, message[:1], domain)
+				_, err := tool.Run(otherSession, tools, message, domain)
 				assert.NoError(t, err)
-				return tool.Answer{Allow: true}, nil
-			},
-		}
-		results, err := p.Run(t.Context(), tools, message, domain)
-		require.NoError(t, err)
-		assert.Equal(t, slices.Repeat([]string{"done"}, len(message)), texts(results))
+			}
+			p := &tool.Pipeline{
+				AskWhen: tool.AskInOrder,
+				Policy: func(context.Context, *tool.Invocation) (tool.Verdict, error) {
+					time.Sleep(policyTakes)
+					return tool.Verdict{Action: action}, nil
+				},
+				Approve: func(context.Context, tool.Question) (tool.Answer, error) {
+					takeLong()
+					return tool.Answer{Allow: true}, nil
+				},
+				Review: func(_ context.Context, _ *tool.Invocation, r tool.Result) (tool.Result, error) {
+					takeLong()
+					return r, nil
+				},
+			}
+			results, err := p.Run(t.Context(), tools, message, domain)
+			require.NoError(t, err)
+			assert.Equal(t, slices.Repeat([]string{"done"}, len(message)), texts(results))
+		})
 	})
 }
