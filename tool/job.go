@@ -42,7 +42,7 @@ type job struct {
 	precedents []precedent   // that the result carries, if the call is pending
 	finished   bool          // before a resumption; the lane has a finishedJob for it
 	resumed    bool          // it was pending before
-	unanswered bool          // it was resumed with an open question, and has no final result
+	unanswered bool          // it was resumed with an open question, and has not started or ended
 
 	cancelled context.Context // is done after [Lane.Cancel]; see askFirst
 	cancel    context.CancelCauseFunc
@@ -92,7 +92,10 @@ func (j *job) Classify() plan.Call {
 }
 
 // Starting implements the optional method of [exec.Job].
-func (j *job) Starting() { j.start = j.lane.starts.Add(j.name) }
+func (j *job) Starting() {
+	j.unanswered = false // the policy needs no answer any more
+	j.start = j.lane.starts.Add(j.name)
+}
 
 // Run implements [exec.Job].
 func (j *job) Run(ctx context.Context) (o exec.Outcome) {

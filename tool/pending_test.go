@@ -354,3 +354,23 @@ func TestAMessageIsNotTakenTwiceWithoutAnswers(t *testing.T) {
 	_, err := postponing().Resume(t.Context(), tools, first)
 	require.NoError(t, err)
 }
+
+func TestAQuestionIsClosedWhenThePolicyLetsItsCallStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tools := newSet(t, actTool(t))
+		r := paused(t, tools, tool.Answer{})
+		r.Answers = nil
+		failsLate := func(tool.Handler) tool.Handler {
+			return func(context.Context, *tool.Invocation) (tool.Result, error) {
+				time.Sleep(time.Minute)
+				return tool.Result{}, errors.New("failed")
+			}
+		}
+		request, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		allowsAll := &tool.Pipeline{Middleware: []tool.Middleware{failsLate}}
+		results, err := allowsAll.Resume(request, tools, r)
+		assert.NotErrorIs(t, err, tool.ErrPending)
+		assert.Equal(t, tool.NotRun, results[1].Code)
+	})
+}

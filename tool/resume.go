@@ -193,12 +193,12 @@ func (j *job) survivesCancel() bool {
 	return slices.ContainsFunc(j.message.jobs[:j.index+1], (*job).keepsQuestionOpen)
 }
 
-// keepsQuestionOpen reports whether the call still needs its answer. The policy can have allowed or
-// denied it meanwhile.
+// keepsQuestionOpen reports whether the call still needs its answer. The policy can have denied
+// it meanwhile.
 func (j *job) keepsQuestionOpen() bool {
 	refusal := j.refused.Load()
 	denied := refusal != nil && refusal.Code != Pending
-	return j.unanswered && !denied && !j.ran.Load()
+	return j.unanswered && !denied
 }
 
 // restore tells the lane what a finished call means for later ones.
