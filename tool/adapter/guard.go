@@ -44,7 +44,7 @@ type Config struct {
 	// not close it. With an error, the call is not run.
 	RootContext func(ctx context.Context) (rules.Paths, error)
 
-	// Funcs declares tools, by their names, for which no rule fits. It takes precedence over Rules.
+	// Funcs declares tools for which no rule fits, by their exact names. It takes precedence over Rules.
 	Funcs map[string]Func
 
 	// ContextFuncs is Funcs for tools whose claims depend on the context, or need a look-up.

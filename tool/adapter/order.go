@@ -64,7 +64,8 @@ func (g *Guard) newOrder(overrides ...exec.Option) *Order {
 
 // Expect gives calls the next places. Each must later run or be skipped. Otherwise, calls that
 // conflict with it fail with [exec.ErrAbsent], after 10 seconds or the time of [exec.Patience].
-// If it comes after such a call has passed it, it fails with [exec.ErrOvertaken].
+// If it comes after such a call has passed it, it fails with [exec.ErrOvertaken]. A call whose
+// claims need its context conflicts with all later calls until it comes.
 func (o *Order) Expect(calls ...Call) {
 	for _, c := range calls {
 		p := o.reserve(c)

@@ -52,7 +52,8 @@
 // A variation mostly changes one argument of an example. So a case that needs two arguments to fit,
 // such as a certain customer and a large amount, needs an example of its own. A state that takes
 // several calls to reach, such as two cancelled orders, is seldom tried. Put such records into the
-// fresh world.
+// fresh world. A special record needs an example that reads it if its name is a number or several
+// words and looks unlike the others, as the account 9000 does beside a1 and a2.
 //
 // Some calls give the same results in either order, and go wrong only if they overlap at the wrong
 // instant. If that instant is a few instructions long, finding it takes luck. Run the test with
