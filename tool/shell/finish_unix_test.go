@@ -25,7 +25,8 @@ func TestACommandThatFinishesWhileItsHostIsStoppedHasNotTimedOut(t *testing.T) {
 	processes, err := group.Start(cmd, group.Detached)
 	require.NoError(t, err)
 	defer processes.Close()
-	require.Eventually(t, func() bool { return !processes.Running() }, time.Minute, 10*time.Millisecond)
+	hasEnded := func() bool { return !processes.Running() }
+	require.Eventually(t, hasEnded, time.Minute, 10*time.Millisecond)
 
 	time.AfterFunc(100*time.Millisecond, func() { io.Copy(io.Discard, unread) })
 	defer output.Close()

@@ -13,8 +13,8 @@ import (
 )
 
 var (
-	errNotReturned = errors.New("it has changed during this session, and you have not seen all of it " +
-		"as it is now: use edit, or let a program read and return its text, " +
+	errNotReturned = errors.New("it has changed during this session, and you have not seen " +
+		"all of it as it is now: use edit, or let a program read and return its text, " +
 		"and look at that before you replace or remove it")
 	errNotInContext = errors.New("it has changed during this session, and some of its present text " +
 		"is not in the conversation: use edit, or read what you have not seen, " +
