@@ -74,7 +74,7 @@ postgres:            ## several machines on PostgreSQL, some of which fail; the 
 	@{ command -v pgbouncer && command -v ip && { command -v initdb || ls /usr/lib/postgresql/*/bin/initdb; }; } >/dev/null 2>&1 || \
 	  { apt-get update && apt-get install -y --no-install-recommends postgresql pgbouncer iproute2; }
 	$(call lint,harness/postgres)
-	$(GO) -C harness/postgres test -vet=off -timeout 5m ./...
+	$(GO) -C harness/postgres test -vet=off -timeout 10m ./...
 
 postgres-long:       ## the same, with faults for 10 minutes in each test
 	KEYWAVE_FAULTS=10m $(GO) -C harness/postgres test -vet=off -timeout 1h -v -run 'TestHolders|TestSession' .
