@@ -100,9 +100,12 @@ func proposeWrite(a, b *probe) string {
 	for _, c := range a.changes {
 		_, ownFit := bestClaim(writesOf(a.class), c)
 		claim, fit := bestClaim(b.class.Claims, c)
-		id := path.Base(claim.Key)
-		named := id == path.Base(c.path) || slices.Contains(wordsOf(a.call.Arguments), id)
-		if fit > ownFit || fit > 0 && fit == ownFit && named {
+		named := slices.Contains(wordsOf(a.call.Arguments), path.Base(claim.Key))
+		// The values around a change can name other records, so its path alone decides a tie.
+		_, ownPathFit := bestClaim(writesOf(a.class), change{path: c.path})
+		_, pathFit := bestClaim([]plan.Claim{claim}, change{path: c.path})
+		winsTie := named || pathFit > ownPathFit
+		if fit > ownFit || fit > 0 && fit == ownFit && winsTie {
 			return proposeClaim(a, plan.Write, claim)
 		}
 	}
