@@ -151,6 +151,7 @@ func TestInvalidUse(t *testing.T) {
 	for name, opt := range map[string]exec.Option{
 		"nil":                   nil,
 		"limit of 0":            exec.Limit(0),
+		"grace period of 0":     exec.GracePeriod(0),
 		"no admission":          exec.Admit(nil),
 		"a nil admission":       exec.Admit(func() plan.Admission { return nil }),
 		"negative grace period": exec.GracePeriod(-1),

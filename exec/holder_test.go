@@ -2,6 +2,7 @@ package exec_test
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"testing"
@@ -194,5 +195,56 @@ func TestE15AnExclusiveCallOutdatesAFreeOne(t *testing.T) {
 		class = plan.Reads("target")
 		swap.Leave()
 		assert.ErrorIs(t, entersSoon(t, last), context.DeadlineExceeded)
+	})
+}
+
+// Each flush outlasts the look-up of the first call, which so gives up its claims 20 times.
+func TestE19ALaneThatIsOftenBusyStillGivesUpItsClaimsSoon(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		domain := exec.In(exec.NewDomain())
+		var s shop
+		s.owners.Store("order", "customer")
+		quick := work{class: plan.Writes("k"), body: takes(time.Millisecond)}
+		message := append([]work{s.cancel("order", takes(0))}, slices.Repeat([]work{quick}, 20)...)
+		slowFlush := exec.Flush(func(context.Context) error {
+			time.Sleep(2 * time.Second)
+			start := time.Now()
+			err := way(inLane).one(t.Context(), work{class: plan.Reads("order"), body: takes(0)}, domain)
+			assert.Zero(t, time.Since(start))
+			return err
+		})
+		assert.NoError(t, errors.Join(inLane(t.Context(), message, domain, slowFlush)...))
+	})
+}
+
+// A relayed domain is like one of several processes, in which the call in the way can change.
+type relayed struct {
+	exec.Lease
+	start time.Time
+}
+
+func (r relayed) Enqueue(request exec.Request) (exec.Lease, error) {
+	lease, err := exec.NewDomain().Enqueue(request)
+	return relayed{lease, time.Now()}, err
+}
+
+func (r relayed) Wait(ctx context.Context) error { return sleep(ctx, 2*time.Minute) }
+
+// Blocked names process 1 in the first minute, and process 2 in the second.
+func (r relayed) Blocked() (exec.Block, bool) {
+	process := 1 + int(time.Since(r.start)/time.Minute)
+	return exec.Block{Process: process}, process <= 2
+}
+
+func TestE14AWaitForOtherProcessesNamesEachOfThem(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		var processes []int
+		observe := exec.Observe(func(e exec.Event) {
+			if e.Wait.For == exec.WaitDomain {
+				processes = append(processes, e.Wait.Block.Process)
+			}
+		})
+		require.NoError(t, w.one(t.Context(), work{body: takes(0)}, exec.In(relayed{}), observe))
+		assert.Equal(t, []int{1, 2}, processes)
 	})
 }

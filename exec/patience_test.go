@@ -117,3 +117,42 @@ func TestE17AWaitInTheDomainUsesNoPatience(t *testing.T) {
 		assert.Equal(t, time.Hour+10*time.Second, time.Since(start))
 	})
 }
+
+func TestE17ALateCallDoesNotHideThatAnotherIsOvertaken(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGate(t)
+		back, lost := reserve(g, plan.Writes("a")), reserve(g, plan.Writes("b"))
+		for _, p := range []*exec.Place{reserve(g, plan.Writes("a")), reserve(g, plan.Writes("b"))} {
+			_, err := p.Enter(t.Context())
+			require.ErrorIs(t, err, exec.ErrAbsent)
+		}
+		retry := reserve(g, plan.Writes("b"))
+		enter(t, back)
+		enter(t, retry)
+		retry.Leave()
+		err := entersSoon(t, lost)
+		assert.ErrorIs(t, err, exec.ErrOvertaken)
+		assert.ErrorContains(t, err, "call 2 ")
+	})
+}
+
+func TestAWaitingCallCannotBeSkippedOrEnterTwice(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGate(t)
+		first, waiting := reserve(g, plan.Writes("a")), reserve(g, plan.Writes("a"))
+		enter(t, first)
+		entered := make(chan error, 1)
+		go func() {
+			_, err := waiting.Enter(t.Context())
+			entered <- err
+		}()
+		synctest.Wait()
+		assert.ErrorContains(t, entersSoon(t, waiting), "call 2 has entered")
+
+		waiting.Skip()
+		synctest.Wait()
+		assert.Empty(t, entered)
+		first.Leave()
+		assert.NoError(t, <-entered)
+	})
+}

@@ -355,3 +355,22 @@ func TestE11ASubAgentNeedsNoSharedPermit(t *testing.T) {
 		session.Wait()
 	})
 }
+
+// The batch waits for a search, and the search of another session for the batch's permit.
+func TestE13AGroupThatAnotherSessionSharesDoesNotDeadlock(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		api, searches := semaphore.NewWeighted(1), exec.Group(semaphore.NewWeighted(1), "search")
+		search := work{tool: "search", class: plan.Free(), body: takes(0)}
+		batch := work{tool: "batch", class: plan.Free(), body: func(ctx context.Context) error {
+			time.Sleep(time.Minute)
+			return w.one(ctx, search)
+		}}
+		var session sync.WaitGroup
+		session.Go(func() { assert.NoError(t, w.one(ctx, batch, exec.Group(api, "batch"), searches)) })
+		synctest.Wait()
+		assert.NoError(t, w.one(ctx, search, exec.Shared(api), searches))
+		session.Wait()
+	})
+}
