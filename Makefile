@@ -79,8 +79,11 @@ postgres:            ## several machines on PostgreSQL, some of which fail; the 
 postgres-long:       ## the same, with faults for 10 minutes in each test
 	KEYWAVE_FAULTS=10m $(GO) -C harness/postgres test -vet=off -timeout 1h -v -run 'TestHolders|TestSession' .
 
+# Subpackages are left out, because their tests with processes take long. The timeout follows from
+# the first run of the tests, so that must not come from the cache.
 mutants:             ## mutation tests: lists the changes to the code of PKG with which all tests still pass; not part of ci
-	$(GO) run github.com/go-gremlins/gremlins/cmd/gremlins@v0.6.0 unleash -S l --timeout-coefficient 3 $(PKG)
+	GOFLAGS="$$($(GO) env GOFLAGS) -count=1" \
+	  $(GO) run github.com/go-gremlins/gremlins/cmd/gremlins@v0.6.0 unleash -S l --timeout-coefficient 3 --exclude-files / $(PKG)
 
 # Checks that need other software stand in files of their own, and add themselves to ci.
 include $(wildcard .ci/*.mk)
