@@ -2,6 +2,7 @@ package exec_test
 
 import (
 	"crypto/rand"
+	"fmt"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -102,5 +103,28 @@ func TestYieldingCallDoesNotStarve(t *testing.T) {
 		defer writer.Leave()
 		assert.NoError(t, body.Err())
 		assert.Less(t, time.Since(start), 40*time.Second)
+	})
+}
+
+// Each call in the way is quick, so the yielding one queues. But the queue is too long at first.
+func TestAYieldingCallThatGivesUpItsPlaceInTheQueueDoesNotRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		domain := exec.In(exec.NewDomain())
+		var g gauge
+		write := work{class: plan.Writes("a"), body: g.count(takes(30 * time.Millisecond))}
+		var sessions sync.WaitGroup
+		defer sessions.Wait()
+		for i := range 100 {
+			name := exec.Name(fmt.Sprint("session ", i))
+			sessions.Go(func() { assert.NoError(t, way(inLane).one(t.Context(), write, domain, name)) })
+		}
+		synctest.Wait()
+
+		yielding, _ := writersInOneGate(t, "a", domain)
+		body, err := yielding.EnterYielding(t.Context(), time.Hour)
+		require.NoError(t, err)
+		require.NoError(t, write.body(body))
+		yielding.Leave()
+		assert.Equal(t, 1, g.peak)
 	})
 }
