@@ -2,7 +2,6 @@ package exec_test
 
 import (
 	"crypto/rand"
-	"fmt"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -114,9 +113,12 @@ func TestAYieldingCallThatGivesUpItsPlaceInTheQueueDoesNotRun(t *testing.T) {
 		write := work{class: plan.Writes("a"), body: g.count(takes(30 * time.Millisecond))}
 		var sessions sync.WaitGroup
 		defer sessions.Wait()
-		for i := range 100 {
-			name := exec.Name(fmt.Sprint("session ", i))
-			sessions.Go(func() { assert.NoError(t, way(inLane).one(t.Context(), write, domain, name)) })
+		for range 10 {
+			sessions.Go(func() {
+				for range 10 {
+					assert.NoError(t, way(inLane).one(t.Context(), write, domain, exec.Name(rand.Text())))
+				}
+			})
 		}
 		synctest.Wait()
 
