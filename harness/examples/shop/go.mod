@@ -3,8 +3,8 @@ module github.com/keywave-go/keywave/harness/examples/shop
 go 1.26.1
 
 require (
-	github.com/keywave-go/keywave v0.0.0-20261225185510-03e8c40bcdee
-	github.com/keywave-go/keywave/harness/postgres v0.0.0-20261225185510-03e8c40bcdee
+	github.com/keywave-go/keywave v0.0.0-20261225201430-843294dffdd4
+	github.com/keywave-go/keywave/harness/postgres v0.0.0-20261225201430-843294dffdd4
 	github.com/stretchr/testify v1.11.1
 	modernc.org/sqlite v1.61.1
 )
