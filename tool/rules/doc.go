@@ -20,17 +20,27 @@
 //	  "search_files":         {"reads":  [{"path": "path", "default": "."}]},
 //	  "fetch":                {"reads":  [{"url": "url"}]},
 //	  "get_task":             {"reads":  [{"key": "task", "of": "id"}]},
-//	  "list_*":               {"free": true},
-//	  "run_agent":            {"makesCalls": true},
-//	  "stop_process":         {"immediate": true},
-//	  "*":                    {"writes": [{"key": "my-server"}]}
+//	  "update_task":          {"writes": [{"key": "task", "of": "id"}]},
+//	  "list_tasks":           {"reads":  [{"key": "task"}]}
 //	}
 //
-// A tool without a rule runs alone. The rule "*" is for all other tools of a server. The one above
-// says that they share nothing with the tools of other servers.
+// A tool without a rule runs alone, so you can declare one tool at a time. The rule "*" is for all
+// tools without a rule of their own. It keeps their order only if it claims all that they can use,
+// including the files and keys that the other rules name.
 //
-// If the arguments of a call do not say what its rule asks for, [Rules.Classify] returns an error.
-// [Rules.Widest] gives claims that are safe for such a call.
+// [Rule] also has settings for tools that share nothing, start sub-agents, or stop other calls.
+//
+// # Arguments that do not fit
+//
+// If the arguments of a call do not say what its rule asks for, [Rules.Classify] returns an error,
+// and package tool runs the call alone. A guard claims what [Rules.Widest] returns instead.
+//
+// An id can be a text or a whole number, and 7 is the same id as "7". A number of 2^53 or more,
+// which has at least 16 digits, does not fit, because tools round it differently. Its call runs
+// alone, or with a guard claims all parts of the key, such as every task. As a text, an id of any
+// length claims only its own part.
+//
+// # Links
 //
 // Give a tool that can make or move symbolic links the empty rule, so that it runs alone: its
 // calls change where the paths of other calls lead.

@@ -1,0 +1,81 @@
+package rules_test
+
+import (
+	"encoding/json"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/keys"
+	"github.com/keywave-go/keywave/tool/rules"
+)
+
+// documented returns the rules in the package's doc.
+func documented(t *testing.T) rules.Rules {
+	doc, err := os.ReadFile("doc.go")
+	require.NoError(t, err)
+	example := regexp.MustCompile(`(?ms)^//\t\{$.*?^//\t\}$`).Find(doc)
+	return parse(t, strings.ReplaceAll(string(example), "//\t", ""))
+}
+
+func TestTheDocumentedRulesOrderExactlyTheCallsThatShareData(t *testing.T) {
+	// Each call lists what such a tool really reads and writes.
+	calls := []struct{ tool, arguments, reads, writes string }{
+		{"read_file", `{"path": "src/a"}`, "a", ""},
+		{"read_multiple_files", `{"paths": ["./src/a", "b"]}`, "a b", ""},
+		{"edit_file", `{"path": "src/a"}`, "", "a"},
+		{"edit_file", `{"path": "b", "dryRun": false}`, "", "b"},
+		{"edit_file", `{"path": "b", "dryRun": true}`, "b", ""},
+		{"copy_file", `{"from": "src/a", "to": "b"}`, "a", "b"},
+		{"search_files", `{"path": "src"}`, "a", ""},
+		{"search_files", `{}`, "a b", ""},
+		{"fetch", `{"url": "https://example.com/"}`, "page", ""},
+		{"get_task", `{"id": "7"}`, "task7", ""},
+		{"update_task", `{"id": 7}`, "", "task7"},
+		{"update_task", `{"id": "8"}`, "", "task8"},
+		{"list_tasks", `{}`, "task7 task8", ""},
+		{"a_tool_without_a_rule", `{}`, "", "a b page task7 task8"},
+	}
+	example := documented(t)
+	root, err := keys.OpenRoot(t.TempDir())
+	require.NoError(t, err)
+	defer root.Close()
+	classes := make([]plan.Call, len(calls))
+	var tried []string
+	for i, c := range calls {
+		classes[i], _ = example.Classify(c.tool, root)(json.RawMessage(c.arguments))
+		tried = append(tried, c.tool)
+	}
+	for name := range example {
+		assert.Contains(t, tried, name)
+	}
+
+	share := func(a, b string) bool {
+		return slices.ContainsFunc(strings.Fields(a), func(thing string) bool {
+			return slices.Contains(strings.Fields(b), thing)
+		})
+	}
+	for i, a := range calls {
+		for j, b := range calls {
+			want := share(a.writes, b.reads+" "+b.writes) || share(b.writes, a.reads)
+			assert.Equal(t, want, plan.Conflict(classes[i], classes[j]), "%v and %v", a, b)
+		}
+	}
+}
+
+func TestAVeryLongNumericIDClaimsWhatTheDocSays(t *testing.T) {
+	example := documented(t)
+	assert.Equal(t, "write task/9007199254740991", said(example, "", "update_task", `{"id": 9007199254740991}`))
+	assert.Equal(t, "write task/9007199254740992", said(example, "", "update_task", `{"id": "9007199254740992"}`))
+
+	class, err := example.Classify("update_task", nil)(json.RawMessage(`{"id": 9007199254740992}`))
+	assert.Error(t, err)
+	assert.True(t, class.Exclusive())
+	assert.Equal(t, plan.WritesTree("task"), example.Widest("update_task"))
+}
