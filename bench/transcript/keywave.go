@@ -22,8 +22,12 @@ func readKeywave(file string, damaged damage) (*Log, error) {
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() { // it is read again
 		return nil, fmt.Errorf("%s: a log of keywave cannot be read from a pipe; save it to a file", file)
 	}
-	v, err := view(file)
-	if err != nil || v.Damaged || damaged.places > 0 {
+	read := view
+	if damaged.tooLarge.count > 0 {
+		read = viewOfRecords // package session would read such a record whole
+	}
+	v, err := read(file)
+	if err != nil || v.Damaged || damaged.found() {
 		if again, errAgain := viewOfRecords(file); again.Seq > v.Seq {
 			v, err = again, errAgain
 		}

@@ -15,18 +15,63 @@ import (
 // maxRecord is the size of the largest line or document that is read.
 const maxRecord = 256 << 20
 
-// damage is the places in a file that are not JSON.
-type damage struct{ places, firstLine int }
+// damage is what had to be skipped in a file.
+type damage struct{ notJSON, tooLarge places }
+
+func (d damage) found() bool { return d.notJSON.count+d.tooLarge.count > 0 }
+
+// places counts the places in a file that have the same fault.
+type places struct{ count, firstLine int }
+
+func (p *places) add(line int) {
+	p.count++
+	p.firstLine = cmp.Or(p.firstLine, line)
+}
 
 func (l *Log) skipped(d damage) {
-	if d.places == 0 {
+	l.skippedPlaces(d.tooLarge, fmt.Sprintf("begins a record that is too large: the limit is %d MiB", maxRecord>>20))
+	l.skippedPlaces(d.notJSON, "is damaged or not JSON")
+}
+
+func (l *Log) skippedPlaces(p places, fault string) {
+	if p.count == 0 {
 		return
 	}
-	problem := fmt.Sprintf("line %d is damaged or not JSON", d.firstLine)
-	if d.places > 1 {
-		problem += fmt.Sprintf(" (the first of %d such places)", d.places)
+	problem := fmt.Sprintf("line %d %s", p.firstLine, fault)
+	if p.count > 1 {
+		problem += fmt.Sprintf(" (the first of %d such places)", p.count)
 	}
-	l.Unread, l.Problems = l.Unread+d.places, append(l.Problems, problem)
+	l.Unread, l.Problems = l.Unread+p.count, append(l.Problems, problem)
+}
+
+// A buffer collects a record, and drops it when it exceeds maxRecord. It keeps blocks, because one
+// growing slice would take several times that much memory before the limit is reached.
+type buffer struct {
+	blocks   [][]byte
+	size     int
+	tooLarge bool
+}
+
+func (b *buffer) write(data []byte) {
+	const blockSize = 1 << 20
+	if b.tooLarge || b.size+len(data) > maxRecord {
+		*b = buffer{tooLarge: true}
+		return
+	}
+	b.size += len(data)
+	last := len(b.blocks) - 1
+	if last < 0 || len(b.blocks[last]) >= blockSize {
+		b.blocks = append(b.blocks, nil)
+		last++
+	}
+	b.blocks[last] = append(b.blocks[last], data...)
+}
+
+func (b *buffer) bytes() []byte {
+	if len(b.blocks) == 1 {
+		return b.blocks[0]
+	}
+	return bytes.Join(b.blocks, nil)
 }
 
 // A splitter finds the JSON values in a file: one in each line, or documents of many lines.
@@ -34,8 +79,9 @@ type splitter struct {
 	each func(line int, record []byte) // the line of a document is 0
 	damage
 
-	held []byte // lines that are no value by themselves, and may be one together
-	from int    // the first of them
+	held       buffer // lines that are no value by themselves, and may be one together
+	from       int    // the first of them; 0 if there are none
+	inDocument bool   // the last of them ends where a value must follow
 }
 
 // records calls each for the records in a file, and returns what it had to skip.
@@ -48,8 +94,9 @@ func records(file string, each func(line int, record []byte)) (damage, error) {
 	s := splitter{each: each}
 	lines := bufio.NewReader(textfile.NewReader(f))
 	for n := 1; err == nil; n++ {
-		var line []byte
-		if line, err = readLine(lines); err != nil && err != io.EOF {
+		var line buffer
+		line, err = readLine(lines)
+		if err != nil && err != io.EOF {
 			return damage{}, err
 		}
 		s.add(n, line)
@@ -58,32 +105,42 @@ func records(file string, each func(line int, record []byte)) (damage, error) {
 	return s.damage, nil
 }
 
-// readLine cuts off a line that is too long, which then counts as damaged.
-func readLine(r *bufio.Reader) (line []byte, err error) {
-	for err = bufio.ErrBufferFull; err == bufio.ErrBufferFull; {
-		var part []byte
-		if part, err = r.ReadSlice('\n'); len(line) < maxRecord {
-			line = append(line, part...)
+func readLine(r *bufio.Reader) (buffer, error) {
+	var line buffer
+	for {
+		part, err := r.ReadSlice('\n')
+		line.write(part)
+		if err != bufio.ErrBufferFull {
+			return line, err
 		}
 	}
-	// A crash leaves zeros, and joined files have a byte order mark in the middle.
-	return bytes.Trim(line, "\x00\x1a\uFEFF \t\r\n"), err
 }
 
 func isRecord(line []byte) bool { return bytes.HasPrefix(line, []byte("{")) && json.Valid(line) }
 
-func (s *splitter) add(n int, line []byte) {
-	before := bytes.TrimSpace(s.held)
-	inDocument := len(before) > 0 && bytes.ContainsAny(before[len(before)-1:], ",[:")
-	switch {
-	case !inDocument && isRecord(line):
+func (s *splitter) add(n int, raw buffer) {
+	if raw.tooLarge {
+		if !s.inDocument {
+			s.flush()
+		}
+		s.from = cmp.Or(s.from, n)
+		s.held = raw // flush counts it, together with the rest of its document
+		return
+	}
+	// A crash leaves zeros, and joined files have a byte order mark in the middle.
+	line := bytes.Trim(raw.bytes(), "\x00\x1a\uFEFF \t\r\n")
+	if !s.inDocument && isRecord(line) {
 		s.flush()
 		s.each(n, line)
-	case s.held != nil && len(s.held) < maxRecord:
-		s.held = append(append(s.held, '\n'), line...)
-	case len(line) > 0:
-		s.flush()
-		s.held, s.from = line, n
+		return
+	}
+	if len(line) > 0 {
+		s.from = cmp.Or(s.from, n)
+		s.inDocument = bytes.ContainsAny(line[len(line)-1:], ",[:")
+	}
+	if s.from > 0 {
+		s.held.write(line)
+		s.held.write([]byte("\n"))
 	}
 }
 
@@ -101,8 +158,13 @@ func (s *splitter) document(data json.RawMessage) {
 // flush reads the held lines as documents. Where that fails, it goes on in the next line.
 func (s *splitter) flush() {
 	const maxFailures = 100 // each can take as long as reading all the lines
-	failures := 0
-	for rest, n := s.held, s.from; len(rest) > 0; {
+	if s.held.tooLarge {
+		s.tooLarge.add(s.from)
+	}
+	rest, n := s.held.bytes(), s.from
+	s.held, s.from, s.inDocument = buffer{}, 0, false
+	failures, firstFailure := 0, 0
+	for len(rest) > 0 {
 		line, _, _ := bytes.Cut(rest, []byte("\n"))
 		size := min(len(line)+1, len(rest))
 		var document json.RawMessage
@@ -121,9 +183,11 @@ func (s *splitter) flush() {
 			}
 		}
 		if failures > 0 {
-			s.firstLine = cmp.Or(s.firstLine, n)
+			firstFailure = cmp.Or(firstFailure, n)
 		}
 		rest, n = rest[size:], n+bytes.Count(rest[:size], []byte("\n"))
 	}
-	s.held, s.places = nil, s.places+min(failures, 1)
+	if failures > 0 {
+		s.notJSON.add(firstFailure)
+	}
 }

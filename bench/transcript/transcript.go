@@ -48,7 +48,8 @@ type Call struct {
 }
 
 // Read reads the log in a file, in UTF-8 or UTF-16. It skips what is damaged, and lines or
-// documents of more than 256 MB, and counts these in [Log].Unread.
+// documents of more than 256 MiB, and counts these in [Log].Unread. For that limit, documents of
+// several lines that follow each other count as one.
 func Read(file string) (*Log, error) {
 	r := &reader{file: file, messages: map[string]*Message{}, calls: map[string]*Call{}}
 	damaged, err := records(file, func(line int, record []byte) {
