@@ -3,9 +3,11 @@ package bench
 import (
 	"bytes"
 	_ "embed"
+	"errors"
 	"fmt"
 	"html/template"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/keywave-go/keywave/bench/timeline"
@@ -40,10 +42,30 @@ func (r *Report) Summary() []string {
 	switch saved := w.Recorded - w.Keyed; {
 	case saved < -clearly:
 		say("That is longer than recorded: both run unknown tools and commands that may write alone, and the agent did not.")
-	case saved < max(clearly, (w.Recorded+w.Single)/100):
+	case saved < max(clearly, (w.Recorded+w.Single)/100) && len(r.unknown) == 0:
 		say("That is no gain that you would notice.")
 	}
+	if len(r.unknown) > 0 {
+		say("Calls for which there is no rule count as running alone, so keywave may be faster than that: %s. "+
+			"Say what they use with --rules FILE.", r.unknownTools())
+	}
 	return all
+}
+
+// unknownTools lists the tools without a rule, and those whose rule does not fit, with the reason.
+func (r *Report) unknownTools() string {
+	var list []string
+	for i, c := range r.unknown {
+		switch {
+		case i == namedUnknown:
+			list = append(list, "and others")
+		case errors.Is(c.unfit, errNoRule):
+			list = append(list, fmt.Sprintf("%.100s", c.Name))
+		default:
+			list = append(list, fmt.Sprintf("%.100s (its rule does not fit: %.100s)", c.Name, c.unfit))
+		}
+	}
+	return strings.Join(list, ", ")
 }
 
 func (r *Report) headline() string {
@@ -66,7 +88,10 @@ func (r *Report) headline() string {
 }
 
 func (f Finding) usesServer() bool {
-	return slices.ContainsFunc(f.Example, func(c Call) bool { return serverRules(c.Name) != nil })
+	return slices.ContainsFunc(f.Example, func(c Call) bool {
+		_, ofReferenceServer := findByEnd(referenceTools(), c.Name)
+		return ofReferenceServer || strings.HasPrefix(c.Name, "mcp_")
+	})
 }
 
 func count(n int, what string) string {

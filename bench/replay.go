@@ -14,6 +14,7 @@ import (
 
 	"github.com/keywave-go/keywave/bench/transcript"
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/rules"
 )
 
 // A Report says what has happened to the tool calls of recorded sessions, and what other ways to run them would have made of
@@ -39,6 +40,8 @@ type Report struct {
 
 	// Unread says which logs could not be read completely. Replay leaves it to its caller.
 	Unread []string `json:"unread,omitempty"`
+
+	unknown []Call // a call of each of the first tools that count in Waits without a fitting rule
 }
 
 // Waits are the times from the arrival of the last call of a message to its last result.
@@ -75,6 +78,7 @@ type Call struct {
 
 	class plan.Call
 	takes time.Duration
+	unfit error // why no rule classifies the call; nil if one does
 }
 
 // clearly is how much earlier results must come to be worth a look.
@@ -94,8 +98,21 @@ const remembered = 100_000
 // the text "other tools". A copy can count as a message of its own if more than 100,000 others come
 // between the two.
 func ReplaySeq(messages iter.Seq[*transcript.Message], limit, keep int) *Report {
+	return ReplayWith(messages, limit, keep, nil)
+}
+
+// ReplayWith is [ReplaySeq] with rules for tools that it does not know.
+//
+// Agents put the name of an MCP server before those of its tools, and a rule may leave it out:
+// "cancel_order" also fits mcp__shop__cancel_order, shop_cancel_order and shop-cancel_order. A rule
+// with a tool's whole name replaces what is known about the tool. The rule "*" fits only tools
+// about which nothing else is known.
+//
+// If a log does not say when calls started, the calls that only read are taken to have started
+// together. So the gain comes out too low if the agent ran those one by one.
+func ReplayWith(messages iter.Seq[*transcript.Message], limit, keep int, declared rules.Rules) *Report {
 	r := new(Report)
-	var tools recordedTools
+	tools := newRecordedTools(declared)
 	defer tools.close()
 	seed, seen, older := maphash.MakeSeed(), map[uint64]bool{}, map[uint64]bool{}
 	for m := range messages {
@@ -147,6 +164,7 @@ func (r *Report) add(m *transcript.Message, calls []Call, limit, keep int) {
 		for i := range calls {
 			calls[i].Recorded, calls[i].Rolling, calls[i].Keyed = recorded[i], rolling[i], keyed[i]
 		}
+		r.noteUnknown(calls)
 		r.Waits.Messages++
 		r.Waits.Recorded += wait(calls, recorded)
 		r.Waits.Rolling += wait(calls, rolling)
@@ -166,6 +184,23 @@ func (r *Report) add(m *transcript.Message, calls []Call, limit, keep int) {
 		r.Unclear++
 	default:
 		r.Judged++
+	}
+}
+
+// namedUnknown is how many unknown tools a summary names.
+const namedUnknown = 5
+
+// noteUnknown remembers the tools whose calls run alone only because no rule fits them. It keeps
+// one more than the summary names, to know that there are others.
+func (r *Report) noteUnknown(calls []Call) {
+	for _, c := range calls {
+		if c.unfit == nil || !c.class.Exclusive() || len(r.unknown) > namedUnknown {
+			continue
+		}
+		noted := slices.ContainsFunc(r.unknown, func(u Call) bool { return u.Name == c.Name })
+		if !noted {
+			r.unknown = append(r.unknown, c)
+		}
 	}
 }
 

@@ -3,6 +3,7 @@ package bench
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"maps"
 	"os"
 	"path"
@@ -20,8 +21,20 @@ import (
 
 // recordedTools classifies recorded calls. What it does not know is exclusive.
 type recordedTools struct {
+	declared rules.Rules // the user's rules, without "*"
+	fallback rules.Rules // only their rule "*", if they have one
+
 	// empty stands in for the directory of a command, which has changed or is on another machine.
 	empty *keys.Root
+}
+
+func newRecordedTools(declared rules.Rules) *recordedTools {
+	t := &recordedTools{declared: maps.Clone(declared)}
+	if rule, found := declared["*"]; found {
+		t.fallback = rules.Rules{"*": rule}
+		delete(t.declared, "*")
+	}
+	return t
 }
 
 func (t *recordedTools) close() {
@@ -37,7 +50,8 @@ func (t *recordedTools) calls(m *transcript.Message) []Call {
 		return calls
 	}
 	for i, c := range m.Calls {
-		calls[i] = Call{Name: c.Name, Detail: detail(c.Arguments), class: t.classify(m, c)}
+		class, err := t.classify(m, c)
+		calls[i] = Call{Name: c.Name, Detail: detail(c.Arguments), class: class, unfit: err}
 	}
 	if m.Agent == "keywave" {
 		trustOverlaps(m, calls)
@@ -73,16 +87,56 @@ func trustOverlaps(m *transcript.Message, calls []Call) {
 // shells are the agents' tools that run a command in bash or a shell like it.
 var shells = regexp.MustCompile(`^([Bb]ash|[Ss]hell|local_shell|(exec|shell|run_shell)_command)$`)
 
-func (t *recordedTools) classify(m *transcript.Message, c *transcript.Call) plan.Call {
-	if shells.MatchString(c.Name) {
-		return t.command(commandOf(c.Arguments, m.Dir))
+var errNoRule = errors.New("there is no rule")
+
+// classify returns an exclusive call and an error if no rule fits the call.
+func (t *recordedTools) classify(m *transcript.Message, c *transcript.Call) (plan.Call, error) {
+	rule, found := t.declared[c.Name]
+	if !found && shells.MatchString(c.Name) {
+		return t.command(commandOf(c.Arguments, m.Dir)), nil
 	}
-	known, _ := rules.Agent(m.Agent)
-	if _, found := known.Find(c.Name); !found {
-		known = serverRules(c.Name)
+	if !found {
+		rule, found = t.find(m.Agent, c.Name)
 	}
-	class, _ := known.Classify(c.Name, rules.Recorded(m.Dir))(json.RawMessage(c.Arguments))
-	return class
+	if !found {
+		return plan.Call{}, errNoRule
+	}
+	classify := rules.Rules{c.Name: rule}.Classify(c.Name, rules.Recorded(m.Dir))
+	return classify(json.RawMessage(c.Arguments))
+}
+
+// find returns the rule for a tool that the user has not declared by its whole name. The agent's
+// own tools come first, because the user's patterns are meant for those of a server.
+func (t *recordedTools) find(agent, name string) (rules.Rule, bool) {
+	builtIn, _ := rules.Agent(agent)
+	if rule, found := builtIn.Find(name); found {
+		return rule, true
+	}
+	if elsewhere.MatchString(name) {
+		return rules.Rule{}, true
+	}
+	if rule, found := t.findDeclared(name); found {
+		return rule, true
+	}
+	if rule, found := findByEnd(referenceTools(), name); found {
+		return rule, true
+	}
+	return t.fallback.Find(name)
+}
+
+// findDeclared returns the user's rule for a tool, with or without the name of its server.
+func (t *recordedTools) findDeclared(name string) (rules.Rule, bool) {
+	_, tool, separated := strings.Cut(strings.TrimPrefix(name, "mcp__"), "__")
+	if separated {
+		if rule, found := t.declared.Find(tool); found {
+			return rule, true
+		}
+		return t.declared.Find(name)
+	}
+	if rule, found := findByEnd(t.declared, name); found {
+		return rule, true
+	}
+	return t.declared.Find(name)
 }
 
 var referenceTools = sync.OnceValue(func() rules.Rules {
@@ -98,15 +152,17 @@ var referenceTools = sync.OnceValue(func() rules.Rules {
 	return all
 })
 
-// serverRules recognizes a tool of a reference MCP server by the end of its name, because the log
-// has only the name that the user gave the server. It returns nil for other tools.
-func serverRules(name string) rules.Rules {
-	for tool, rule := range referenceTools() {
-		if strings.HasSuffix(name, "_"+tool) || strings.HasSuffix(name, "-"+tool) {
-			return rules.Rules{name: rule}
+// findByEnd recognizes the tool of an MCP server by the end of its name, because the log has only
+// the name that the user gave the server. If several tools fit, the longest name counts.
+func findByEnd(known rules.Rules, name string) (rules.Rule, bool) {
+	longest := ""
+	for tool := range known {
+		fits := strings.HasSuffix(name, "_"+tool) || strings.HasSuffix(name, "-"+tool)
+		if fits && len(tool) > len(longest) {
+			longest = tool
 		}
 	}
-	return nil
+	return known[longest], longest != ""
 }
 
 var (

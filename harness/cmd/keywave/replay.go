@@ -11,13 +11,15 @@ import (
 	"github.com/keywave-go/keywave/bench"
 	"github.com/keywave-go/keywave/bench/transcript"
 	"github.com/keywave-go/keywave/harness/internal/command"
+	"github.com/keywave-go/keywave/tool/rules"
 )
 
 type replayCommand struct {
 	Paths []string `arg:"" name:"path" help:"Log of Claude Code, Codex, Copilot, Cursor, Gemini, OpenCode, Pi, Qwen Code or keywave, or a directory with logs."`
 	HTML  string   `name:"html" placeholder:"FILE" help:"Write an HTML page with the messages that went wrong or could be faster."`
+	Rules string   `placeholder:"FILE" help:"Rules that say what your other tools read and write, as for keywave mcp."`
 	Limit limit    `default:"8" help:"How many calls of a message run at the same time in the comparison."`
-	JSON  bool     `name:"json" help:"Print JSON, with the place of every message in a finding."`
+	JSON  bool     `name:"json" help:"Print JSON, with the place of every message in a finding, and every log that could not be read."`
 }
 
 func (c *replayCommand) Run(out output) error {
@@ -30,18 +32,22 @@ func (c *replayCommand) Run(out output) error {
 	if isFile(c.HTML) && (hasLogName(c.HTML) || slices.Contains(c.Paths, c.HTML)) {
 		return fmt.Errorf("--html would overwrite the log %s; name a file such as page.html", c.HTML)
 	}
+	declared, err := c.readRules()
+	if err != nil {
+		return err
+	}
 	keep := 1000
 	if c.JSON {
 		keep = 0 // it lists the place of every message
 	}
 	logs := recordedLogs{paths: c.Paths}
-	report := bench.ReplaySeq(logs.messages, int(c.Limit), keep)
+	report := bench.ReplayWith(logs.messages, int(c.Limit), keep, declared)
 	report.Unread = logs.unread
 	if report.Messages == 0 {
 		if len(logs.unread) > 0 {
-			return fmt.Errorf("no tool calls could be read: %s", strings.Join(logs.unread, "; "))
+			return fmt.Errorf("no tool calls could be read: %s", strings.Join(firstOf(logs.unread, 3), "; "))
 		}
-		return fmt.Errorf("there are no logs with tool calls in %s", strings.Join(c.Paths, ", "))
+		return fmt.Errorf("there are no logs with tool calls in %s", strings.Join(firstOf(c.Paths, 3), ", "))
 	}
 	if c.HTML != "" {
 		page, err := report.Page()
@@ -57,6 +63,21 @@ func (c *replayCommand) Run(out output) error {
 	}
 	printReport(out, report)
 	return nil
+}
+
+func (c *replayCommand) readRules() (rules.Rules, error) {
+	if c.Rules == "" {
+		return nil, nil
+	}
+	return rules.ReadFile(c.Rules)
+}
+
+// firstOf returns the first n items of a list, and then how many it has left out.
+func firstOf(list []string, n int) []string {
+	if len(list) <= n {
+		return list
+	}
+	return append(slices.Clone(list[:n]), fmt.Sprintf("and %d more", len(list)-n))
 }
 
 // recordedLogs reads the logs at and below some paths, with one file in memory at a time.
@@ -89,10 +110,12 @@ func (l *recordedLogs) visit(path string, yield func(*transcript.Message) bool) 
 	}
 	for _, e := range entries { // links to directories are followed only where they are named
 		name := filepath.Join(path, e.Name())
-		ext := strings.ToLower(filepath.Ext(name))
-		if packed := strings.TrimSuffix(name, ext); filepath.Ext(packed) == ".jsonl" && (ext == ".zst" || ext == ".gz") {
-			l.unread = append(l.unread, name+": it is compressed; unpack it first")
-		} else if (e.IsDir() || hasLogName(name) && isFile(name)) && !l.visit(name, yield) {
+		unpacked, _ := cutCompression(name)
+		isLog := hasLogName(unpacked) && isFile(name)
+		if !e.IsDir() && !isLog {
+			continue
+		}
+		if !l.visit(name, yield) {
 			return false
 		}
 	}
@@ -100,6 +123,10 @@ func (l *recordedLogs) visit(path string, yield func(*transcript.Message) bool) 
 }
 
 func (l *recordedLogs) read(file string) []*transcript.Message {
+	if _, compressed := cutCompression(file); compressed {
+		l.unread = append(l.unread, file+": it is compressed; unpack it first")
+		return nil
+	}
 	log, err := transcript.Read(file)
 	switch {
 	case errors.Is(err, transcript.ErrUnknown) && !slices.Contains(l.paths, file):
@@ -111,6 +138,16 @@ func (l *recordedLogs) read(file string) []*transcript.Message {
 		l.unread = append(l.unread, file+": "+strings.Join(log.Problems, "; "))
 	}
 	return log.Messages
+}
+
+// cutCompression returns a path without an extension such as .gz, and whether it had one.
+func cutCompression(path string) (unpacked string, compressed bool) {
+	ext := filepath.Ext(path)
+	switch strings.ToLower(ext) {
+	case ".zst", ".gz", ".tgz", ".xz", ".bz2", ".zip", ".7z":
+		return strings.TrimSuffix(path, ext), true
+	}
+	return path, false
 }
 
 func hasLogName(path string) bool {
@@ -126,7 +163,7 @@ func isFile(path string) bool {
 
 func printReport(out output, r *bench.Report) {
 	for _, sentence := range r.Summary() {
-		fmt.Fprintln(out, sentence)
+		fmt.Fprintln(out, command.Printable(sentence))
 	}
 	for _, findings := range []struct {
 		title string
@@ -140,6 +177,6 @@ func printReport(out output, r *bench.Report) {
 		}
 	}
 	if len(r.Unread) > 0 {
-		fmt.Fprintf(out, "\nNot everything could be read:\n  %s\n", command.Printable(strings.Join(r.Unread, "\n  ")))
+		fmt.Fprintf(out, "\nNot everything could be read:\n  %s\n", command.Printable(strings.Join(firstOf(r.Unread, 10), "\n  ")))
 	}
 }

@@ -84,3 +84,53 @@ func TestReplayRefusesItsOwnLogInAPipe(t *testing.T) {
 	_, err = keywave(t, "replay", fmt.Sprint("/dev/fd/", r.Fd()))
 	assert.ErrorContains(t, err, "save it to a file")
 }
+
+func TestReplayWithRules(t *testing.T) {
+	// One message of Claude Code cancels three orders, one after another, in 10 s each.
+	var calls, results string
+	for i := 1; i <= 3; i++ {
+		calls += fmt.Sprintf(`{"type":"assistant","sessionId":"s","uuid":"a%d","timestamp":"2026-01-01T00:00:00Z","message":{"id":"m",`+
+			`"role":"assistant","content":[{"type":"tool_use","id":"c%[1]d","name":"mcp__shop__cancel","input":{"order":%[1]d}}]}}`+"\n", i)
+		results += fmt.Sprintf(`{"type":"user","sessionId":"s","uuid":"u%d","timestamp":"2026-01-01T00:00:%[1]d0Z","message":{`+
+			`"role":"user","content":[{"type":"tool_result","tool_use_id":"c%[1]d","content":"done"}]}}`+"\n", i)
+	}
+	dir := t.TempDir()
+	log, rules := filepath.Join(dir, "log.jsonl"), filepath.Join(dir, "rules.json")
+	require.NoError(t, os.WriteFile(log, []byte(calls+results), 0o600))
+	require.NoError(t, os.WriteFile(rules, []byte(`{"cancel": {"writes": [{"key": "orders", "of": "order"}]}}`), 0o600))
+
+	out, err := keywave(t, "replay", log)
+	require.NoError(t, err)
+	assert.NotContains(t, out, "no gain")
+	assert.Contains(t, out, "may be faster than that: mcp__shop__cancel.")
+
+	out, err = keywave(t, "replay", "--rules", rules, dir)
+	require.NoError(t, err)
+	assert.Contains(t, out, "only conflicting calls, would have taken 10s.")
+	assert.NotContains(t, out, "--rules")
+
+	_, err = keywave(t, "replay", "--rules", log, log)
+	assert.ErrorContains(t, err, "log.jsonl: rules: ")
+}
+
+func TestReplayCallsACompressedLogCompressed(t *testing.T) {
+	for _, name := range []string{"log.jsonl.zst", "log.JSON.GZ"} {
+		file := filepath.Join(t.TempDir(), name)
+		require.NoError(t, os.WriteFile(file, []byte("\x28\xb5\x2f\xfd"), 0o600))
+		for _, path := range []string{file, filepath.Dir(file)} {
+			_, err := keywave(t, "replay", path)
+			assert.ErrorContains(t, err, name+": it is compressed; unpack it first")
+		}
+	}
+}
+
+func TestReplayNamesAFewOfManyUnreadFiles(t *testing.T) {
+	dir := t.TempDir()
+	for i := range 20 {
+		list := `[{"role": "assistant", "tool_calls": []}]`
+		require.NoError(t, os.WriteFile(filepath.Join(dir, fmt.Sprint(i, ".json")), []byte(list), 0o600))
+	}
+	_, err := keywave(t, "replay", dir)
+	require.ErrorContains(t, err, "; and 17 more")
+	assert.Equal(t, 3, strings.Count(err.Error(), dir))
+}
