@@ -17,7 +17,7 @@ import (
 )
 
 // Waves lose here: the read of a waits for the whole first wave, which has the read of b.
-func ExampleCompare() {
+func ExampleCompare_whereWavesLose() {
 	message := []bench.TimedCall{
 		{Class: plan.Writes("a"), Takes: 10 * time.Millisecond},
 		{Class: plan.Reads("a"), Takes: time.Second},

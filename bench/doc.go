@@ -3,7 +3,8 @@
 //
 //	keywave replay --html page.html ~/.codex/sessions
 //
-// [Compare] runs any admission beside the rolling pool, on messages of your own.
+// [Compare] runs any admission beside the rolling pool. Its example is a whole program that reads
+// a provider's responses and a rules file, and prints a table.
 //
 // Package bench/peers measures keywave beside other ways to run calls at the same time.
 package bench

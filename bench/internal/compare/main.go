@@ -1,5 +1,5 @@
-// Command compare prints the tables of bench/README.md and draws its chart. It runs in the folder
-// bench, as make bench starts it.
+// Command compare prints the figures of README.md and the tables of bench/README.md, and draws the
+// chart. It runs in the folder bench, as make bench starts it.
 package main
 
 import (
@@ -29,6 +29,9 @@ var admissions = []struct {
 	{"keyed", "#008560", plan.NewKeyed},
 }
 
+// These are indexes of admissions, and of what compare returns.
+const serial, firstFit, waves, keyed = 0, 2, 3, 4
+
 // A workload is 5,000 random messages of 2 to 8 calls, each of which uses one of 4 keys.
 type workload struct {
 	writes float64 // their share of the calls
@@ -42,10 +45,12 @@ const admissionsRule = "|----------------------|-------------:|-------------:|--
 
 func main() {
 	log.SetFlags(0)
+	printSummary(os.Stdout)
+	fmt.Println()
 	printTables(os.Stdout)
 	check(os.WriteFile("comparison.svg", chart(), 0o644))
 	fmt.Println("\nIn the last table, a cell has the time, rolling pool = 1, and how many messages were slower.")
-	fmt.Println("The shop tasks are no recording: they are the expected actions of tau-bench, all equally long.")
+	fmt.Println("The calls of business tools all take equally long, and their claims are model-labelled.")
 	fmt.Println("The chart is in bench/comparison.svg.")
 }
 
@@ -53,12 +58,11 @@ func printTables(out io.Writer) {
 	fmt.Fprintln(out, "| messages       | admission    | time, rolling pool = 1 | longest chain = 1 | slower than the rolling pool | out of order |")
 	fmt.Fprintln(out, "|----------------|--------------|-----------------------:|------------------:|-----------------------------:|-------------:|")
 	recordings := readRecordings()
-	name := fmt.Sprintf("%d,%03d recorded", len(recordings)/1000, len(recordings)%1000)
-	printDetails(out, name, compare(usual.limit, recordings))
+	printDetails(out, thousands(len(recordings))+" recorded", compare(usual.limit, recordings))
 	printDetails(out, "5,000 random", usual.compare())
 
 	fmt.Fprintln(out)
-	printShop(out)
+	printBusiness(out)
 
 	fmt.Fprint(out, "\n| random messages with |")
 	for _, a := range admissions {
@@ -95,6 +99,14 @@ func printRow(out io.Writer, name string, w workload) {
 		fmt.Fprintf(out, " %12s |", fmt.Sprintf("%.3f (%d)", ratio(c.Time, c.Rolling), c.Slower))
 	}
 	fmt.Fprintln(out)
+}
+
+// thousands formats a number below a million, with a comma.
+func thousands(n int) string {
+	if n < 1000 {
+		return fmt.Sprint(n)
+	}
+	return fmt.Sprintf("%d,%03d", n/1000, n%1000)
 }
 
 func ratio(a, b time.Duration) float64 { return float64(a) / float64(b) }

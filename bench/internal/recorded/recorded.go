@@ -28,8 +28,11 @@ type Call struct {
 	Untimed               bool // the log does not say how long it took
 }
 
-// Read reads a file that is compressed with gzip.
-func Read(path string) ([]Message, error) {
+// Read reads the messages of coding agents.
+func Read(path string) ([]Message, error) { return ReadLines[Message](path) }
+
+// ReadLines reads a file of JSON lines that is compressed with gzip.
+func ReadLines[M any](path string) ([]M, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -43,9 +46,9 @@ func Read(path string) ([]Message, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	var messages []Message
+	var messages []M
 	for line := range strings.Lines(string(data)) {
-		var m Message
+		var m M
 		if err := json.Unmarshal([]byte(line), &m); err != nil {
 			return nil, fmt.Errorf("%s:%d: %w", path, len(messages)+1, err)
 		}

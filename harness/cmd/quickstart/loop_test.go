@@ -1,0 +1,72 @@
+package main
+
+import (
+	"context"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/tool"
+)
+
+// Chat stands for a host's client of its provider. This one plays back responses.
+type Chat struct {
+	responses []string
+	results   []string
+}
+
+const pausedTurn = `{"type": "message", "role": "assistant", "content": [], "stop_reason": "pause_turn"}`
+
+func (c *Chat) Ask(context.Context, []*tool.Tool) (response []byte, paused bool, err error) {
+	next := c.responses[0]
+	c.responses = c.responses[1:]
+	return []byte(next), next == pausedTurn, nil
+}
+
+func (c *Chat) AddResult(id, text string) { c.results = append(c.results, id+" "+text) }
+
+var domain = exec.NewDomain() // keeps the calls of all conversations apart
+
+func converse(ctx context.Context, chat *Chat, tools *tool.Set) error {
+	for {
+		// Offer the model the Name, Description and Parameters of each tool.
+		response, paused, err := chat.Ask(ctx, tools.List())
+		if err != nil {
+			return err
+		}
+		calls, err := tool.ParseCalls(response) // the JSON of the whole response
+		if err != nil {
+			return err
+		}
+		if len(calls) == 0 && !paused { // a paused turn, such as Anthropic's pause_turn, goes on
+			return nil
+		}
+		results, err := tool.Run(ctx, tools, calls, exec.In(domain))
+		if err != nil {
+			return err
+		}
+		for i, r := range results {
+			chat.AddResult(calls[i].ID, r.Text()) // if r.IsError, the text tells the model why
+		}
+	}
+}
+
+func TestTheLoopGoesOnAfterAPauseAndAFailedCall(t *testing.T) {
+	all, err := newLists().tools()
+	require.NoError(t, err)
+	tools, err := tool.NewSet(all...)
+	require.NoError(t, err)
+	chat := &Chat{responses: []string{
+		pausedTurn,
+		`{"calls": [{"id": "1", "name": "unknown", "arguments": {}},
+			{"id": "2", "name": "add", "arguments": {"list": "shop", "text": "tea"}}]}`,
+		`{"type": "message", "role": "assistant", "content": [], "stop_reason": "end_turn"}`,
+	}}
+	require.NoError(t, converse(t.Context(), chat, tools))
+	assert.Empty(t, chat.responses)
+	require.Len(t, chat.results, 2)
+	assert.Contains(t, chat.results[0], "unknown")
+	assert.Equal(t, `2 ["milk","tea"]`, chat.results[1])
+}
