@@ -3,6 +3,8 @@ package adapter
 import (
 	"slices"
 	"time"
+
+	"github.com/keywave-go/keywave/tool/internal/canonical"
 )
 
 // inputTimeout is how long an MCP call that has asked for input keeps its place. The protocol does
@@ -34,7 +36,7 @@ func (o *Order) holdForInput(p *place) {
 func (o *Order) takeRepeated(c Call) *place {
 	return o.takeHeld(func(r *inputRequest) bool {
 		first := r.place.call.Load()
-		return first.Name == c.Name && sameArguments(first.Arguments, c.Arguments)
+		return first.Name == c.Name && canonical.Equal(first.Arguments, c.Arguments)
 	})
 }
 

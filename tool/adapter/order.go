@@ -14,6 +14,7 @@ import (
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool/adapter/internal/hint"
+	"github.com/keywave-go/keywave/tool/internal/canonical"
 )
 
 // ErrResult is what an adapter reports when a tool has marked its result as a failure.
@@ -28,6 +29,7 @@ var errPanic = errors.New("the tool panicked")
 // A call takes the first expected place that has its id, name and arguments. An id that no other
 // call has is enough, because a framework may repair arguments. Name and arguments are enough if
 // one side has no id. Calls that are equal in all three can therefore get each other's results.
+// Arguments are compared as JSON values, with all digits of their numbers.
 //
 // A call without a place, such as a retry, is kept apart from conflicting calls but has no order.
 type Order struct {
@@ -124,7 +126,8 @@ func (o *Order) take(c Call) *place {
 	if i < 0 {
 		i = slices.IndexFunc(o.expected, func(p *place) bool {
 			e := p.call.Load()
-			return (e.ID == "" || c.ID == "") && e.Name == c.Name && e.Arguments == c.Arguments
+			idFits := e.ID == c.ID || e.ID == "" || c.ID == ""
+			return idFits && e.Name == c.Name && canonical.Equal(e.Arguments, c.Arguments)
 		})
 	}
 	if i < 0 {

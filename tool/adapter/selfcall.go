@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/keywave-go/keywave/tool/adapter/internal/hint"
+	"github.com/keywave-go/keywave/tool/internal/canonical"
 )
 
 const (
@@ -37,7 +38,7 @@ func (a *agentCalls) sendersOf(c Call) (senders []*Call) {
 			continue
 		}
 		running := key.(*Call)
-		if strings.HasSuffix(running.Name, c.Name) && sameArguments(running.Arguments, c.Arguments) {
+		if strings.HasSuffix(running.Name, c.Name) && canonical.Equal(running.Arguments, c.Arguments) {
 			senders = append(senders, running)
 		}
 	}

@@ -1,11 +1,8 @@
 package adapter
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
-	"maps"
-	"reflect"
 )
 
 // A Call is a tool call as a framework shows it.
@@ -13,18 +10,6 @@ type Call struct {
 	ID        string // can be empty or repeated
 	Name      string
 	Arguments string // JSON
-}
-
-// sameArguments reports whether two texts mean the same. A client may encode arguments anew, or
-// leave out empty ones.
-func sameArguments(a, b string) bool {
-	if a == b {
-		return true
-	}
-	var first, second map[string]any
-	firstErr := json.Unmarshal([]byte(cmp.Or(a, "{}")), &first)
-	secondErr := json.Unmarshal([]byte(cmp.Or(b, "{}")), &second)
-	return firstErr == nil && secondErr == nil && maps.EqualFunc(first, second, reflect.DeepEqual)
 }
 
 // A Tool is a tool of any framework, for package adaptertest. The function Describe of each adapter
