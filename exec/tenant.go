@@ -36,6 +36,21 @@ func Tenant(name func(context.Context) (string, error)) Option {
 // releases share domains, so its spelling must not change.
 type tenant string
 
+const tenantPrefix = "tenant:"
+
+// name returns the name that the function of [Tenant] has returned, or "" without a tenant.
+func (t tenant) name() string {
+	escaped := strings.TrimPrefix(string(t), tenantPrefix)
+	name, _ := url.PathUnescape(escaped) // resolveTenant has escaped it
+	return name
+}
+
+// A scopeListener is a context to which [NewLane] reports where the calls of the lane run. Options
+// are opaque, and keywave's other packages need this to keep questions and answers in their tenant.
+type scopeListener interface {
+	LaneScope(inDomain bool, tenant string)
+}
+
 func (s *scope) resolveTenant(ctx context.Context) error {
 	if s.tenantOf == nil {
 		return nil
@@ -50,7 +65,7 @@ func (s *scope) resolveTenant(ctx context.Context) error {
 	if name == "" {
 		return errors.New("tenant: the name is empty")
 	}
-	s.tenant = tenant("tenant:" + url.PathEscape(name))
+	s.tenant = tenant(tenantPrefix + url.PathEscape(name))
 	if s.owner == nil {
 		return nil
 	}
