@@ -81,6 +81,9 @@ var releasedLines = []struct {
 	{line: "log", after: "agent Begin.", want: "Begin."},
 	{line: "mcp --explain --rules rules.json -- env KEYWAVE_TEST_SERVER=count $SELF", want: "tally"},
 	{line: "mcp --explain --url $MCP --header X-Test:1", want: "add"},
+	{line: "mcp --explain --scope client --cancel-wait 1s --url $MCP", want: "add"},
+	{line: "status"},
+	{line: "status --json"},
 }
 
 const releasedMCPLine = "mcp --config $CONFIG --allow counter__add --deny counter__read --dir $SOCKETS"
