@@ -16,6 +16,10 @@ var errPaused = fmt.Errorf("the turn is paused: %w", tool.ErrPending)
 //
 // If the question is not open, for example because it has been answered, nothing happens and the
 // error wraps [tool.ErrNoQuestion]. If a turn runs, Answer first waits until it pauses or ends.
+//
+// ctx must have the tenant that has asked, even if someone else answers. In another tenant, Answer
+// fails and the question stays open. Cancelling ctx cancels the turn and closes its other questions,
+// so use [context.WithoutCancel] if a client can hang up.
 func (a *Agent) Answer(ctx context.Context, questionID string, answer tool.Answer) (string, error) {
 	if a.stepOf(ctx) != nil {
 		return "", errOwnCall

@@ -383,12 +383,12 @@ func TestInnerCallDoesNotPauseTheOuterTurn(t *testing.T) {
 	config := inner.config
 	config.Model = nil
 	config.Tools = newSet(t, delegate, silentProgram(t, free(t, "refund", takes(0))))
-	agent, log, _ := newAgent(t, config, calls("delegate", "program"))
+	agent, log, _ := newAgent(t, config, calls("program", "delegate"))
 	_, err := agent.Ask(t.Context(), "go")
 	require.NoError(t, err)
 	log.View(func(v *session.View) {
-		assert.Contains(t, v.Call("1.1.1").Result.Text(), "waits for an approval")
-		assert.Equal(t, tool.ApprovalUnavailable, v.Call("1.1.2.1").Result.Code)
+		assert.Contains(t, v.Call("1.1.2").Result.Text(), "waits for an approval")
+		assert.Equal(t, tool.ApprovalUnavailable, v.Call("1.1.1.1").Result.Code)
 	})
 
 	agent = inner.restart()

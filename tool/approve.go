@@ -18,7 +18,8 @@ type scope struct {
 // allowed reports whether an earlier answer allows the call with this scope.
 func (j *job) allowed(name string) bool {
 	s := scope{j.call.Tool, name}
-	if _, ok := j.lane.session.allowed.Load(s); !ok || j.turn == nil || !j.changes() {
+	ok := j.lane.session.allows(j.lane.origin.Tenant, s)
+	if !ok || j.turn == nil || !j.changes() {
 		return ok
 	}
 	for ; j != nil; j = j.lane.parent {
@@ -90,7 +91,7 @@ func (j *job) ask(ctx context.Context) (ok bool, err error) {
 		return false, nil
 	}
 	if a.Session {
-		session.Allow(j.call.Tool, q.Scope)
+		session.allowInTenant(j.lane.origin.Tenant, scope{j.call.Tool, q.Scope})
 	}
 	j.approved = j.call.Tool
 	return true, nil

@@ -48,8 +48,19 @@ func (j *job) decide(ctx context.Context) (ask *Question, refusal *Result) {
 		r := ended(c, j.name, reason)
 		return nil, &r
 	}
+	// An outage during the answer to one question must not close the others.
+	fail := func(r Result) (*Question, *Result) {
+		if j.unanswered {
+			return deny(Pending, nil)
+		}
+		return nil, &r
+	}
 	if refusal := j.refused.Load(); refusal != nil {
 		return nil, refusal
+	}
+	j.behindPause = j.followsPause()
+	if j.behindPause != nil {
+		return deny(NotRun, j.blamePause())
 	}
 	if j.followsPending() {
 		return deny(Pending, nil)
@@ -62,10 +73,10 @@ func (j *job) decide(ctx context.Context) (ask *Question, refusal *Result) {
 		return deny(NotRun, j.blame())
 	}
 	if j.call.lookupErr != nil {
-		return nil, new(j.call.refusal(j.lane.tools))
+		return fail(j.call.refusal(j.lane.tools))
 	}
 	if j.late != nil && !time.Now().Before(j.call.Deadline) {
-		return deny(NotRun, j.late)
+		return fail(ended(NotRun, j.name, j.late))
 	}
 	v, err := j.lane.pipeline.verdict(ctx, j.call)
 	cancelled := ctx.Err() != nil // then the lane does not run the call
@@ -73,7 +84,7 @@ func (j *job) decide(ctx context.Context) (ask *Question, refusal *Result) {
 	case cancelled && (errors.Is(err, ctx.Err()) || errors.Is(err, context.Cause(ctx))):
 		return nil, nil
 	case err != nil:
-		return deny(Denied, fmt.Errorf("the policy failed: %w", err))
+		return fail(ended(Denied, j.name, fmt.Errorf("the policy failed: %w", err)))
 	case v.Action == Fail:
 		return nil, new(certainFailure(j.name, v.Reason))
 	case v.Action != Ask && v.Action != Allow:

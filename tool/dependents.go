@@ -69,9 +69,14 @@ func (j *job) dependsOn() *cause {
 
 // blame says why the call is skipped.
 func (j *job) blame() string {
-	number := j.cause.index + 1
+	return fmt.Sprintf("it may depend on %s, which did not succeed", j.describeCause(*j.cause))
+}
+
+// describeCause returns a text such as "call 2, refund".
+func (j *job) describeCause(c cause) string {
+	number := c.index + 1
 	if j.lane.parent == nil && j.message.seen == j.message.first {
 		number -= j.message.seen // a model counts the calls of each message from 1
 	}
-	return fmt.Sprintf("it may depend on call %d, %s, which did not succeed", number, j.cause.name)
+	return fmt.Sprintf("call %d, %s", number, c.name)
 }

@@ -26,6 +26,7 @@ type job struct {
 	name    string    // for the model
 
 	call     *Invocation // is replaced when something changes, because observers may keep it
+	binding  binding
 	started  bool        // the call keeps its tool
 	late     error       // the cause of the cancel at the deadline; nil: the call has none
 	deadline *time.Timer // cancels it
@@ -43,6 +44,11 @@ type job struct {
 	finished   bool          // before a resumption; the lane has a finishedJob for it
 	resumed    bool          // it was pending before
 	unanswered bool          // it was resumed with an open question, and has not started or ended
+
+	resumedQuestion string // the ID of the question that was open before the resumption
+
+	innerQuestions openQuestions
+	behindPause    *cause // the call because of whose sub-agent this one is skipped
 
 	cancelled context.Context // is done after [Lane.Cancel]; see askFirst
 	cancel    context.CancelCauseFunc
@@ -73,6 +79,7 @@ func (j *job) Lookup(outdated bool) func(context.Context) {
 		c.bind(j.lane.tools, j.lane.pipeline.RepairArguments)
 		if c.Tool != j.call.Tool {
 			j.setDeadline(&c)
+			j.binding = bindingOf(&c)
 		}
 		j.call = &c
 	}
@@ -129,13 +136,16 @@ func (j *job) Run(ctx context.Context) (o exec.Outcome) {
 }
 
 // body is the innermost [Handler].
-func body(ctx context.Context, _ *Invocation) (Result, error) {
+func body(ctx context.Context, c *Invocation) (Result, error) {
 	j := jobOf(ctx)
 	if j == nil {
 		return Result{}, notRunError{errors.New("middleware must derive the context that it passes on from its own")}
 	}
 	if ctx.Err() != nil {
 		return Result{}, notRunError{context.Cause(ctx)}
+	}
+	if !j.isUnchanged(c) || !j.isUnchanged(j.call) {
+		return Result{}, notRunError{errChangedByHook}
 	}
 	token, _ := exec.FencingToken(ctx)
 	j.token.Store(token)
@@ -234,7 +244,9 @@ func (j *job) Settled(ctx context.Context, o exec.Outcome) error {
 		j.unanswered = false
 		failure := j.noteFailure()
 		j.notePrecedent(failure)
+		j.notePause()
 	}
+	j.tellOuterCalls()
 	defer j.turn.end() // a person must see why this call did not run before the next question
 	return j.observe(ctx, Event{Stage: Settled, Result: j.result})
 }
@@ -257,7 +269,7 @@ func (j *job) failure(err error) Result {
 		return ended(ApprovalUnavailable, j.name, panicked)
 	case !errors.As(err, &notRun):
 		return ended(Panicked, j.name, err)
-	case j.survivesCancel():
+	case j.survivesCancel(), j.survivesTimeout(notRun):
 		return ended(Pending, j.name, nil)
 	case cannotRun && (errors.Is(notRun, exec.ErrChanged) || errors.Is(notRun, exec.ErrUncovered)):
 		return j.call.refusal(j.lane.tools)

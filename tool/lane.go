@@ -97,6 +97,7 @@ type Lane struct {
 	number   uint64 // see [Event.Message]
 	pipeline *Pipeline
 	session  *Session
+	origin   origin
 	tools    Tools
 	parent   *job // whose body makes the calls, or nil
 	lane     *exec.Lane
@@ -105,6 +106,7 @@ type Lane struct {
 	sequence *sequence      // of the questions; nil: their order does not matter
 	failures []failure      // in the order of the calls; only the goroutine that drives the lane uses them
 	pending  []pendingClaim // only that goroutine uses them
+	paused   []failure      // see openQuestions; only that goroutine uses them
 
 	mu   sync.Mutex
 	jobs map[int]*job // by their index, until they are committed
@@ -138,7 +140,8 @@ func (p *Pipeline) Open(ctx context.Context, t Tools, opts ...exec.Option) (*Lan
 		opts = append(opts[:len(opts):len(opts)], exec.Observe(l.breakCycles))
 	}
 	var err error
-	if l.lane, err = exec.NewLane(ctx, opts...); err != nil {
+	l.lane, err = exec.NewLane(originContext{ctx, &l.origin}, opts...)
+	if err != nil {
 		return nil, err
 	}
 	return l, nil

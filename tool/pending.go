@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/internal/canonical"
 )
 
 // ErrPending says that an answer comes later, possibly to another process. [Pipeline.Approve]
@@ -21,6 +22,8 @@ import (
 // A call that a body makes, such as that of a program, cannot be postponed, because the body cannot
 // be stored. It ends with [ApprovalUnavailable]. A body that runs a message with a Pipeline of its
 // own, as a sub-agent does, gets ErrPending like any host; the outer call does not become pending.
+// If such a question is open when the body returns, the later calls that conflict with the outer
+// call are [NotRun].
 var ErrPending = errors.New("a call waits for an approval")
 
 // A PendingCall describes a call with the code [Pending].
@@ -38,6 +41,9 @@ type PendingCall struct {
 // pendingState is the content of [PendingCall.State]. Hosts store it: only add to it.
 type pendingState struct {
 	Answered *askedQuestion `json:"answered,omitempty"` // while the call must wait for another one
+
+	// Origin is nil in what the first release with late approvals has stored.
+	Origin *origin `json:"origin,omitempty"`
 
 	// Each precedent of the message is in the state of one pending call.
 	Precedents []precedent `json:"precedents,omitempty"`
@@ -76,18 +82,22 @@ type storedAnswer struct {
 // questionID returns the ID for a question about the call: that of the last question if this is the
 // same one, and otherwise a new one.
 func (j *job) questionID(scope string) string {
+	written := string(j.call.Arguments)
+	arguments := canonical.Arguments(written)
 	nonce, _, _ := strings.Cut(j.asked.ID, "-")
-	if nonce != "" && j.asked.ID == j.boundID(nonce, scope) {
+	switch j.asked.ID {
+	case j.boundID(nonce, scope, arguments):
+		return j.asked.ID
+	case j.boundID(nonce, scope, written): // as the first release with late approvals made it
 		return j.asked.ID
 	}
-	return j.boundID(rand.Text(), scope)
+	return j.boundID(rand.Text(), scope, arguments)
 }
 
 // boundID returns an ID that fits only this call. The nonce tells equal messages apart.
-func (j *job) boundID(nonce, scope string) string {
+func (j *job) boundID(nonce, scope, arguments string) string {
 	h := sha256.New()
-	fmt.Fprintf(h, "%s %d %q %q ", nonce, j.index-j.message.first, j.name, scope)
-	h.Write(j.call.Arguments)
+	fmt.Fprintf(h, "%s %d %q %q %s", nonce, j.index-j.message.first, j.name, scope, arguments)
 	return fmt.Sprintf("%s-%x", nonce, h.Sum(nil)[:16])
 }
 
@@ -111,13 +121,18 @@ type pendingClaim struct {
 // followsPending reports whether the call must wait for a pending one. A call is prepared when all
 // earlier calls that it conflicts with have settled, so these are known.
 func (j *job) followsPending() bool {
-	class := j.call.Class
-	if j.call.invalid() { // only a call that replaces tools can change that
-		class = plan.Free()
-	}
+	class := j.orderingClass()
 	return slices.ContainsFunc(j.lane.pending, func(p pendingClaim) bool {
 		return p.index < j.index && plan.Conflict(p.class, class)
 	})
+}
+
+// orderingClass returns the classification that decides which unfinished calls this one follows.
+func (j *job) orderingClass() plan.Call {
+	if j.call.invalid() { // only a call that replaces tools can change that
+		return plan.Free()
+	}
+	return j.call.Class
 }
 
 // notePrecedent keeps what a pending call of the message would have to know of this finished one.
@@ -138,14 +153,13 @@ func (j *job) describePending() *PendingCall {
 	j.precedents = append(j.precedents, j.message.precedents...)
 	j.message.precedents = nil
 
-	p, state := new(PendingCall), pendingState{Precedents: j.precedents}
+	p := new(PendingCall)
+	state := pendingState{Origin: &j.lane.origin, Precedents: j.precedents}
 	if j.asked.Answer == nil {
 		p.Question, p.Reason, p.Scope = j.asked.ID, j.asked.Reason, j.asked.Scope
 	} else {
 		state.Answered = &j.asked
 	}
-	if state.Answered != nil || state.Precedents != nil {
-		p.State, _ = json.Marshal(state) // it has only texts, numbers and booleans
-	}
+	p.State, _ = json.Marshal(state) // it has only texts, numbers and booleans
 	return p
 }

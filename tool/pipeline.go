@@ -28,7 +28,8 @@ type Pipeline struct {
 
 	// Session returns the session of a message. Set it if several people share the Pipeline.
 	// Otherwise the Pipeline is one session: a question waits for those before it, and an answer for
-	// the whole session counts for everybody. If it returns nil, the message is a session by itself.
+	// the whole session counts for everybody in its [exec.Tenant]. If it returns nil, the message is a
+	// session by itself.
 	Session func(ctx context.Context) *Session
 
 	// AskWhen says when questions are asked.
@@ -95,8 +96,9 @@ func (p *Pipeline) handler() Handler {
 	return p.run
 }
 
-// An Invocation is a call with its tool. It must not be changed. A call has another Invocation when it starts than while it
-// waited, because its tool and its class can have changed.
+// An Invocation is a call with its tool. It must not be changed: if a hook changes the tool or the
+// arguments, also in a copy that middleware passes on, the call is [NotRun]. A call has another
+// Invocation when it starts than while it waited, because its tool and its class can have changed.
 type Invocation struct {
 	Index     int             // the place of the call in its message, or among the calls of its parent
 	Call      Call            // as the model wrote it

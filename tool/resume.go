@@ -23,9 +23,23 @@ type Resumption struct {
 
 	// Take makes sure that only one process goes on with the message. It is required, and is called
 	// before anything runs. It must replace the stored results with the given ones in one atomic
-	// step, and fail if they have changed since they were read:
+	// step, and fail if they have changed since they were read. SQL reports no error for an update
+	// of no row, so count the rows, or a double click runs the calls twice:
 	//
-	//	UPDATE messages SET results = $new WHERE id = $id AND results = $old
+	//	const update = `UPDATE messages SET results = $1, version = version + 1
+	//		WHERE id = $2 AND version = $3`
+	//	updated, err := db.ExecContext(ctx, update, encoded, id, version)
+	//	if err != nil {
+	//		return err
+	//	}
+	//	rows, err := updated.RowsAffected()
+	//	if err != nil {
+	//		return err
+	//	}
+	//	if rows != 1 {
+	//		return errors.New("another request has taken the message")
+	//	}
+	//	return nil
 	//
 	// In the given results, each pending call is [Interrupted], unless it was rejected. If the process
 	// dies before it has stored what Resume returns, they are what the model should get, and no call
@@ -33,15 +47,24 @@ type Resumption struct {
 	Take func(ctx context.Context, interrupted []Result) error
 }
 
+// Resume is for hosts that store paused messages themselves. Package harness/service does that for
+// you, also with double clicks, clients that hang up, and processes that die.
+//
 // Resume runs the pending calls of a message, and returns the results of all its calls as
 // [Pipeline.Run] does. If some are pending again, the error is [ErrPending]. If it returns no
 // results, as with [ErrNoQuestion] or an error of Take, nothing has run. An answer that comes while
 // the message is taken for another question gets [exec.ErrBusy]: read the results again later.
-// Store any results that Resume returns, also with an error. A cancel leaves open questions open.
+// Store any results that Resume returns, also with an error and if ctx is done. Results with the
+// code [Pending] are not for the model.
+//
+// Pass the options and the tenant that Run had. In another tenant, or without the domain, Resume
+// fails before Take. A question without an answer stays open after a cancel, and if the look-up or
+// the policy of its call fails. A call with an answer ends then, and the model reads why.
 //
 // The calls are classified again, and the policy decides again first: it can still deny a call that
 // a person has allowed. An approval counts only for the tool, the arguments and the scope of its
-// question. If these have changed, Approve gets a new question. A rejection always counts.
+// question. If these have changed, Approve gets a new question; another spelling of the same JSON
+// is no change. A rejection always counts.
 //
 // Calls that had finished keep their results, so Review and Budget have seen them before the
 // pending ones. [Spec.Timeout] counts from Resume. Other sessions may have changed anything meanwhile.
@@ -68,7 +91,7 @@ func (l *Lane) Resume(r Resumption, done func(i int, r Result)) error {
 	if l.next > 0 {
 		return errors.New("resume: the lane has calls already")
 	}
-	asked, precedents, err := r.read()
+	asked, precedents, err := r.read(l.origin)
 	if err != nil {
 		return fmt.Errorf("resume: %w", err)
 	}
@@ -86,6 +109,7 @@ func (l *Lane) Resume(r Resumption, done func(i int, r Result)) error {
 	for i, j := range m.jobs {
 		if r.Results[i].Code == Pending {
 			j.asked, j.resumed, j.unanswered = asked[i], true, asked[i].open()
+			j.resumedQuestion = r.Results[i].Pending.Question
 			continue
 		}
 		j.finished, j.result = true, r.Results[i]
@@ -101,8 +125,9 @@ func (l *Lane) Resume(r Resumption, done func(i int, r Result)) error {
 	return err
 }
 
-// read checks the resumption. It returns the last question about each call, with its answer.
-func (r *Resumption) read() (asked []askedQuestion, precedents []precedent, err error) {
+// read checks that the resumption can go on in a lane. It returns the last question about each
+// call, with its answer.
+func (r *Resumption) read(lane origin) (asked []askedQuestion, precedents []precedent, err error) {
 	if r.Take == nil {
 		return nil, nil, errors.New("the function Take is missing")
 	}
@@ -124,6 +149,11 @@ func (r *Resumption) read() (asked []askedQuestion, precedents []precedent, err 
 		state, err := p.readState(len(r.Calls))
 		if err != nil {
 			return nil, nil, fmt.Errorf("result %d was not stored as it was returned: %w", i+1, err)
+		}
+		if state.Origin != nil {
+			if err := state.Origin.checkResume(lane); err != nil {
+				return nil, nil, err
+			}
 		}
 		precedents = append(precedents, state.Precedents...)
 		switch {
@@ -191,6 +221,12 @@ func (j *job) survivesCancel() bool {
 		return false
 	}
 	return slices.ContainsFunc(j.message.jobs[:j.index+1], (*job).keepsQuestionOpen)
+}
+
+// survivesTimeout reports whether a call stays pending, although its [Spec.Timeout] has passed
+// during the answer to another question, for example in a look-up that hangs.
+func (j *job) survivesTimeout(notRun *exec.NotRunError) bool {
+	return j.unanswered && j.late != nil && errors.Is(notRun, j.late)
 }
 
 // keepsQuestionOpen reports whether the call still needs its answer. The policy can have denied
