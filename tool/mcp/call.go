@@ -128,7 +128,7 @@ func (c *connection) callTool(ctx context.Context, params *sdk.CallToolParams) (
 	returned := make(chan struct{})
 	go func() {
 		defer close(returned)
-		result, err = c.callUntilComplete(ctx, *params)
+		result, err = c.CallTool(ctx, params)
 	}()
 	select {
 	case <-returned:
@@ -136,20 +136,6 @@ func (c *connection) callTool(ctx context.Context, params *sdk.CallToolParams) (
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-}
-
-// callUntilComplete repeats a call that the server hands back with only a state. The SDK repeats
-// those that come back with questions.
-func (c *connection) callUntilComplete(ctx context.Context, params sdk.CallToolParams) (*sdk.CallToolResult, error) {
-	const maxRounds = 10
-	for range maxRounds {
-		result, err := c.CallTool(ctx, &params)
-		if err != nil || !result.NeedsInput() {
-			return result, err
-		}
-		params.RequestState = result.RequestState
-	}
-	return nil, fmt.Errorf("the server has not completed the call in %d rounds", maxRounds)
 }
 
 // awaitEnd keeps the claims of a change whose outcome is unknown, for at most [Server.CancelWait].

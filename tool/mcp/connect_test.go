@@ -3,7 +3,6 @@ package mcp_test
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -59,15 +58,7 @@ func TestServersOfAllVersionsConnect(t *testing.T) {
 			return next(ctx, method, r)
 		}
 	})
-	strict := newShop(latest) // by itself, the SDK refuses initialize only since v1.9
-	strict.AddReceivingMiddleware(func(next sdk.MethodHandler) sdk.MethodHandler {
-		return func(ctx context.Context, method string, r sdk.Request) (sdk.Result, error) {
-			if method == "initialize" {
-				return nil, errors.ErrUnsupported
-			}
-			return next(ctx, method, r)
-		}
-	})
+	strict := newShop(latest)
 	stateless := &sdk.StreamableHTTPOptions{Stateless: true}
 	for _, c := range []struct {
 		version string

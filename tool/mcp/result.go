@@ -1,7 +1,6 @@
 package mcp
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -32,7 +31,7 @@ func result(sent json.RawMessage) (out tool.Result, err error) {
 	}
 	out.IsError = r.IsError
 	if r.StructuredContent != nil {
-		out.Value, err = exactValue(sent)
+		out.Value, err = json.Marshal(r.StructuredContent)
 	}
 	if len(r.Meta) > 0 && err == nil {
 		out.Meta, err = json.Marshal(r.Meta)
@@ -44,17 +43,6 @@ func result(sent json.RawMessage) (out tool.Result, err error) {
 		out.Content = []tool.Block{{JSON: out.Value}}
 	}
 	return out, err
-}
-
-// exactValue returns the structured content of a result. Before v1.9, the SDK rounds long numbers.
-func exactValue(result []byte) (json.RawMessage, error) {
-	var r struct{ StructuredContent any }
-	d := json.NewDecoder(bytes.NewReader(result))
-	d.UseNumber()
-	if err := d.Decode(&r); err != nil {
-		return nil, err
-	}
-	return json.Marshal(r.StructuredContent)
 }
 
 func block(c sdk.Content) tool.Block {

@@ -66,18 +66,8 @@ func (s *server) newClient() *sdk.Client {
 			s.report(r.Params)
 		},
 	})
-	client.AddReceivingMiddleware(s.answerRoots, ignoreElicitation)
+	client.AddReceivingMiddleware(s.answerRoots)
 	return client
-}
-
-// ignoreElicitation drops a notification at which the SDK before v1.9 panics if it has no params.
-func ignoreElicitation(next sdk.MethodHandler) sdk.MethodHandler {
-	return func(ctx context.Context, method string, r sdk.Request) (sdk.Result, error) {
-		if method == "notifications/elicitation/complete" {
-			return nil, nil
-		}
-		return next(ctx, method, r)
-	}
 }
 
 // report passes progress to the call that it belongs to.

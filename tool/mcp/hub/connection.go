@@ -27,8 +27,7 @@ const (
 type connection struct {
 	sdk.Connection
 	session *session
-	open    sync.Map     // the *sdk.RequestExtra of each open request, by its id
-	calls   sync.Map     // each *openCall by its Extra: before v1.9, the SDK hides the id
+	open    sync.Map     // by the id of each open request: its *openCall, which is nil if it is no call
 	pending atomic.Int64 // requests whose response has not been written
 	waiting atomic.Int64 // bytes of the calls that wait
 }
@@ -99,12 +98,12 @@ func (c *connection) accept(ctx context.Context, r *jsonrpc.Request) bool {
 		c.refuse(ctx, r, link.TooMuchWaiting())
 		return false
 	}
-	r.Extra = new(sdk.RequestExtra)
+	var call *openCall
 	if isCall {
-		c.calls.Store(r.Extra, c.openCall(r))
+		call = c.openCall(r)
 	}
 	c.pending.Add(1)
-	c.open.Store(r.ID, r.Extra)
+	c.open.Store(r.ID, call)
 	return true
 }
 
@@ -130,17 +129,16 @@ func (c *connection) refuse(ctx context.Context, r *jsonrpc.Request, why *link.F
 
 // find returns the call that a handler has been given.
 func (c *connection) find(r *sdk.CallToolRequest) *openCall {
-	found, _ := c.calls.Load(r.Extra)
+	found, _ := c.open.Load(r.ID)
 	return found.(*openCall)
 }
 
 // Write implements [sdk.Connection].
 func (c *connection) Write(_ context.Context, m jsonrpc.Message) error {
 	if r, ok := m.(*jsonrpc.Response); ok {
-		if extra, open := c.open.LoadAndDelete(r.ID); open {
+		if found, open := c.open.LoadAndDelete(r.ID); open {
 			defer c.pending.Add(-1)
-			if found, isCall := c.calls.LoadAndDelete(extra); isCall {
-				call := found.(*openCall)
+			if call := found.(*openCall); call != nil {
 				call.stopWaiting()
 				call.ticket.Sent() // if the SDK has refused the call
 				defer call.ticket.Leave()
