@@ -164,3 +164,26 @@ func TestConfigsThatCannotBeFollowed(t *testing.T) {
 	_, err := mcp.ReadConfig(file)
 	assert.ErrorIs(t, err, text.ErrTooLarge)
 }
+
+func TestEnvFileKeepsBackslashes(t *testing.T) {
+	for written, want := range map[string]string{
+		`"C:\Users\me\data"`:      `C:\Users\me\data`,
+		`"C:\new\repo\" # "mine"`: `C:\new\repo\`,
+		`'C:\new\'`:               `C:\new\`,
+		`C:\new\$x\`:              `C:\new\$x\`,
+		`"C:\$Recycle.Bin"`:       `C:\$Recycle.Bin`,
+		`"\\nas\root"`:            `\\nas\root`,
+		`"..\reports"`:            `..\reports`,
+		`"C:\\new\\repo"`:         `C:\new\repo`,
+		`"\\\\nas\\root"`:         `\\nas\root`,
+		`"data\files"`:            `data\files`,
+		`"one\r\ntwo"`:            "one\r\ntwo",
+		`"say \"\d+\" for \$5"`:   `say "\d+" for $5`,
+	} {
+		config := `{"a": {"command": "x", "envFile": ".env"}}`
+		env := "A=" + written + "\r\nB=\"next\"\r\n"
+		servers, _, err := mcp.ReadConfigIn(project(t, "mcp.json", config, ".env", env))
+		require.NoError(t, err, written)
+		assert.Equal(t, map[string]string{"A": want, "B": "next"}, servers[0].Env, written)
+	}
+}
