@@ -11,6 +11,7 @@ import (
 	"strconv"
 
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/mcp/internal/link"
 	"github.com/keywave-go/keywave/tool/rules"
 )
 
@@ -141,13 +142,18 @@ type Class struct {
 	OnlyReads bool // as for a Tool, but also for a dry run
 }
 
+// maxRuleValues bounds the JSON values in the arguments of a call whose rule is applied. With more,
+// the call is treated like one whose arguments do not fit its rule.
+const maxRuleValues = 100_000
+
 // Classify returns what a call claims.
 func (t Tool) Classify(arguments []byte) Class {
 	s := t.server
 	if t.Rule.Immediate {
 		return Class{Call: plan.Free(), Declared: true}
 	}
-	if t.Source != NoRule {
+	// Rules decode the arguments, which takes many times their size.
+	if t.Source != NoRule && !link.HasMoreValues(arguments, maxRuleValues) {
 		declared, err := t.rules().Classify(t.name, &s.dirs)(arguments)
 		if err == nil && !declared.Exclusive() {
 			return t.withServerClaim(declared, arguments)

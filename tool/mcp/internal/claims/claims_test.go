@@ -121,11 +121,14 @@ func TestToolsWithoutARuleClaimThePathsInTheirArguments(t *testing.T) {
 	uri := "file:///" + strings.TrimPrefix(filepath.ToSlash(file), "/")
 	for arguments, want := range map[string]bool{
 		fmt.Sprintf(`{"x":%q}`, file):         true,
-		fmt.Sprintf(`{"x":%q}`, dir):          true,
+		fmt.Sprintf(`{"x":%q}`, dir):          false,
 		fmt.Sprintf(`{"x":%q}`, uri):          true,
 		`{"x":"~/a"}`:                         true,
 		`{"x":"./a"}`:                         true,
 		`{"edits":[{"filePaths":["b","a"]}]}`: true,
+		`{"paths":[{"x":"b"},"a"]}`:           true,
+		`{"Directories":["a"]}`:               true,
+		`{"path":"b","a":"./b"}`:              false,
 		`{"file_path":"b"}`:                   false,
 		`{"text":"a"}`:                        false,
 		`{"key":"/"}`:                         false,
@@ -137,6 +140,40 @@ func TestToolsWithoutARuleClaimThePathsInTheirArguments(t *testing.T) {
 		assert.Equal(t, want, plan.Conflict(look.Call, write), arguments)
 		assert.False(t, plan.Conflict(look.Call, read), arguments)
 		assert.True(t, IsWholeServer(change.Call.Claims[0]), "a guess only adds claims")
+	}
+}
+
+func TestAGuessedDirectoryIsClaimedWithoutItsFiles(t *testing.T) {
+	home := t.TempDir()
+	project := filepath.Join(home, "project")
+	require.NoError(t, os.Mkdir(project, 0o700))
+	unknown := func(name string) *Server { return open(t, Config{Command: []string{name}, Home: home}) }
+	files := open(t, Config{Command: fileServer(project)})
+	git := open(t, Config{Command: []string{"uvx", "mcp-server-git"}})
+	inRepository := fmt.Appendf(nil, `{"repo_path":%q}`, project)
+	commit := unknown("one").Tool("commit", false).Classify(inRepository).Call
+
+	edit := classOf(files, "edit_file", "a.txt")
+	assert.False(t, plan.Conflict(commit, edit))
+	assert.False(t, plan.Conflict(classOf(unknown("one"), "search", "~"), edit))
+
+	guessed := unknown("two").Tool("commit", false).Classify(inRepository)
+	declared := git.Tool("git_status", false).Classify(inRepository)
+	require.True(t, declared.Declared)
+	assert.True(t, plan.Conflict(commit, guessed.Call), "two git servers stay ordered")
+	assert.True(t, plan.Conflict(commit, declared.Call), "also if one has rules")
+}
+
+func TestLargeArgumentsAreNotDecoded(t *testing.T) {
+	dir := t.TempDir()
+	s := open(t, Config{Command: fileServer(dir)})
+	read := classOf(open(t, Config{Command: fileServer(filepath.Dir(dir))}), "read_file", filepath.Join(dir, "a"))
+	arguments := []byte(`{"rows":[` + strings.Repeat("{},", maxRuleValues) + `{}],"path":"a"}`)
+	for _, name := range []string{"write_file", "unknown"} {
+		var class Class
+		allocations := testing.AllocsPerRun(1, func() { class = s.Tool(name, false).Classify(arguments) })
+		assert.Less(t, allocations, 1000.0, name)
+		assert.True(t, plan.Conflict(class.Call, read), name)
 	}
 }
 

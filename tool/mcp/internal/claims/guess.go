@@ -1,9 +1,7 @@
 package claims
 
 import (
-	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -16,40 +14,43 @@ const (
 	maxPathLength = 4096
 )
 
-// pathArgument matches the names of arguments that usually have a path, such as file_path.
-var pathArgument = regexp.MustCompile(
-	`(?i)(path|file|file_?name|dir|directory|directories|folder|cwd|source|destination)s?$`)
+// pathNames are the ends of the names of arguments that usually have a path, such as file_path.
+var pathNames = []string{
+	"path", "file", "filename", "file_name", "dir", "directory", "directories", "folder", "cwd",
+	"source", "destination",
+}
+
+// namesAPath ignores letter case and the s of a plural.
+func namesAPath(argument string) bool {
+	const enough = 16 // bytes for the longest of pathNames
+	argument = strings.ToLower(argument[max(0, len(argument)-enough):])
+	singular := strings.TrimSuffix(argument, "s")
+	return slices.ContainsFunc(pathNames, func(end string) bool {
+		return strings.HasSuffix(argument, end) || strings.HasSuffix(singular, end)
+	})
+}
 
 // guessPaths returns claims on the local paths in the arguments of a call. A wrong guess costs a
 // wait, and a missed path is no worse off than without the guess.
+//
+// No claim covers the files below a directory. A slow tool that is given a project or the home
+// directory would stop all work there, also that of a client which it starts itself.
 func (s *Server) guessPaths(arguments []byte, access plan.Access) (all []plan.Claim) {
-	var paths []string
-	eachText(link.Member[any](arguments), "", func(name, text string) {
+	seen := map[string]bool{}
+	for name, text := range link.Texts(arguments) {
 		path, isPath := s.asPath(name, text)
-		if isPath && len(paths) < maxGuesses && !slices.Contains(paths, path) {
-			paths = append(paths, path)
+		if isPath && !seen[path] {
+			seen[path] = true
+			all = append(all, s.dirs.whereverItLeads(path, access)...)
 		}
-	})
-	for _, path := range paths {
-		all = append(all, s.dirs.whereverItLeads(path, access)...)
+		if len(seen) == maxGuesses {
+			break
+		}
+	}
+	for i := range all {
+		all[i].Tree = false
 	}
 	return all
-}
-
-// eachText visits the texts in decoded JSON, each with the name of the nearest member.
-func eachText(value any, name string, visit func(name, text string)) {
-	switch value := value.(type) {
-	case string:
-		visit(name, value)
-	case []any:
-		for _, element := range value {
-			eachText(element, name, visit)
-		}
-	case map[string]any:
-		for _, member := range slices.Sorted(maps.Keys(value)) {
-			eachText(value[member], member, visit)
-		}
-	}
 }
 
 // asPath returns the path that the text of a named argument seems to be.
@@ -66,5 +67,5 @@ func (s *Server) asPath(name, text string) (path string, isPath bool) {
 		cleaned := filepath.Clean(path)
 		return path, filepath.Dir(cleaned) != cleaned
 	}
-	return path, strings.HasPrefix(text, "./") || strings.HasPrefix(text, "../") || pathArgument.MatchString(name)
+	return path, strings.HasPrefix(text, "./") || strings.HasPrefix(text, "../") || namesAPath(name)
 }
