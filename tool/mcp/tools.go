@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -14,44 +15,83 @@ import (
 
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/mcp/internal/link"
 )
 
-// Bounds for the list of tools of a server.
-const (
-	maxTools       = 10_000
-	maxDefinitions = 64 << 20 // bytes of their schemas and descriptions
-)
+// maxDefinitions bounds the bytes in the schemas and descriptions of a server's tools.
+const maxDefinitions = 64 << 20
+
+var errTooManyTools = fmt.Errorf("it has too many tools: at most %d are accepted, with %d MB",
+	link.MaxTools, maxDefinitions>>20)
+
+// A toolList has the tools that a server has listed so far.
+type toolList struct {
+	pages   link.Listing
+	tools   []*tool.Tool
+	origins map[string]Origin
+	size    int // as for maxDefinitions
+}
 
 // refresh reads the list of tools of the server and replaces those in the Set. After an error, the old ones stay.
 func (s *server) refresh(ctx context.Context, c *connection) error {
-	var tools []*tool.Tool
-	origins := map[string]Origin{}
-	size := 0
 	defer c.schemas.Clear()
-	for t, err := range c.Tools(ctx, nil) {
+	list := &toolList{origins: map[string]Origin{}}
+	err := c.readList(ctx, list)
+	if errors.Is(err, link.ErrEndlessList) {
+		s.Log.Warn(err.Error(), "tools", len(list.tools))
+	} else if err != nil {
+		return err
+	}
+	return s.replace(list.tools, list.origins)
+}
+
+// readList reads the pages of the list. The iterator of the SDK would follow them without end.
+func (c *connection) readList(ctx context.Context, list *toolList) error {
+	cursor := ""
+	for {
+		page, err := c.ListTools(ctx, &sdk.ListToolsParams{Cursor: cursor})
 		if err != nil {
 			return fmt.Errorf("list its tools: %w", err)
 		}
-		if s.Offers != nil && !s.Offers(t.Name) {
+		err = c.addTools(list, page.Tools)
+		cursor = page.NextCursor
+		if cursor == "" {
+			return err
+		}
+		if err != nil {
+			return link.ErrEndlessList
+		}
+		if err := list.pages.NextPage(); err != nil {
+			return err
+		}
+	}
+}
+
+// addTools adds the tools of a page, until the list is full.
+func (c *connection) addTools(list *toolList, page []*sdk.Tool) error {
+	s := c.server
+	for _, t := range page {
+		isNew := list.pages.Add(t.Name)
+		if !isNew || s.Offers != nil && !s.Offers(t.Name) {
 			continue
 		}
 		name := s.toolName(t.Name)
 		defined, err := s.define(name, t, c.inputSchema(t))
-		if _, taken := origins[name]; taken {
+		if _, taken := list.origins[name]; taken {
 			err = tool.ErrDuplicate
 		}
 		if err != nil {
 			s.Log.Warn("a tool is left out", "tool", t.Name, "error", err)
 			continue
 		}
-		tools = append(tools, defined)
-		origins[name] = s.origin(t)
-		size += len(defined.Description) + len(defined.Parameters) + len(defined.Output)
-		if len(tools) > maxTools || size > maxDefinitions {
-			return fmt.Errorf("it has too many tools: at most %d are accepted, with %d MB", maxTools, maxDefinitions>>20)
+		list.size += len(defined.Description) + len(defined.Parameters) + len(defined.Output)
+		if len(list.tools) == link.MaxTools || list.size > maxDefinitions {
+			return errTooManyTools
 		}
+		list.tools = append(list.tools, defined)
+		list.origins[name] = s.origin(t)
 	}
-	return s.replace(tools, origins)
+	return nil
 }
 
 // replace replaces the tools of the server in the Set, in one step.

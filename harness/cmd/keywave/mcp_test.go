@@ -95,6 +95,29 @@ func TestRelayPassesOnSignals(t *testing.T) {
 	}
 }
 
+func TestRelayEndsAtASignalIfItsClientDoesNotRead(t *testing.T) {
+	t.Parallel()
+	const flood = `trap 'exit 7' TERM; printf '%01000000d\n' 0; `
+	for _, script := range []string{flood + "while :; do sleep 0.05; done", flood + "exit 7"} {
+		cmd := relayCommand(t, "--", "sh", "-c", script)
+		cmd.Env = append(cmd.Env, "KEYWAVE_STATE_DIR="+t.TempDir())
+		_, err := cmd.StdinPipe()
+		require.NoError(t, err)
+		unread, err := cmd.StdoutPipe()
+		require.NoError(t, err)
+		require.NoError(t, cmd.Start())
+		defer cmd.Process.Kill()
+		_, err = unread.Read(make([]byte, 1))
+		require.NoError(t, err)
+
+		require.NoError(t, cmd.Process.Signal(syscall.SIGTERM))
+		ended := make(chan error, 1)
+		go func() { ended <- cmd.Wait() }()
+		receiveSoon(t, ended)
+		assert.Equal(t, 7, cmd.ProcessState.ExitCode())
+	}
+}
+
 // The pipe ends when the last process has gone that has it as its standard error.
 func TestRelayEndsWhatItsServerHasStarted(t *testing.T) {
 	t.Parallel()

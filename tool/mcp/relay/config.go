@@ -36,6 +36,7 @@ type Config struct {
 	Command []string
 
 	// Signals are passed on to the Command; on Windows, each one ends it. It can be nil.
+	// If the Command has ended too, the client has a second left to read its messages.
 	Signals <-chan os.Signal
 
 	URL    string
@@ -60,7 +61,8 @@ type Config struct {
 type ExitError = link.ExitError
 
 // Run starts the server, and relays until it ends, a peer fails or ctx is done. Then no claim is
-// held, and a client that still reads has a response to each request. A Read of in may still block.
+// held, and a client that still reads has a response to each request. After ctx is done and the
+// server has ended, the client has a second to read them. A Read of in may still block.
 func Run(ctx context.Context, c Config, in io.Reader, out io.Writer) error {
 	classifier, err := c.openClaims()
 	if err != nil {
@@ -71,6 +73,8 @@ func Run(ctx context.Context, c Config, in io.Reader, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+	ctx, stop := c.withSignals(ctx, server)
+	defer stop(nil)
 	domain := order.OpenDomain("", classifier.Key, c.warn)
 	r := relay{config: c, server: server, claims: classifier, domain: domain}
 	return r.run(ctx, in, out)
@@ -114,19 +118,38 @@ func (c Config) connect(warn func(problem string)) (link.Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start the server: %w", err)
 	}
-	go passSignals(c.Signals, process)
 	return process, nil
 }
 
-func passSignals(signals <-chan os.Signal, to link.Process) {
+// withSignals returns a context that is done when a signal has ended the server.
+func (c Config) withSignals(
+	ctx context.Context, server link.Server,
+) (context.Context, context.CancelCauseFunc) {
+	ctx, stop := context.WithCancelCause(ctx)
+	if process, isLocal := server.(link.Process); isLocal {
+		go passSignals(ctx, c.Signals, process, stop)
+	}
+	return ctx, stop
+}
+
+// passSignals passes signals on until ctx is done. The server decides whether one ends it. If it
+// does, or if it has ended before, stop is called: the relay may be waiting for a client that does
+// not read.
+func passSignals(ctx context.Context, signals <-chan os.Signal, to link.Process, stop func(error)) {
+	var exited <-chan struct{} // nil until the first signal
 	for {
 		select {
 		case signal, open := <-signals:
 			if !open {
-				return
+				signals = nil
+				continue
 			}
 			to.Signal(signal)
-		case <-to.Exited():
+			exited = to.Exited()
+		case <-exited:
+			stop(io.EOF) // the usual end of a server, which leaves the error to its exit code
+			return
+		case <-ctx.Done():
 			return
 		}
 	}

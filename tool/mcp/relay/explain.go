@@ -3,6 +3,7 @@ package relay
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -29,8 +30,13 @@ func Explain(ctx context.Context, c Config) ([]Explanation, error) {
 	if err != nil {
 		return nil, err
 	}
+	// The list fails by itself when a signal ends the server.
+	_, stop := c.withSignals(ctx, server)
+	defer stop(nil)
 	tools, err := listTools(ctx, server)
-	if err != nil {
+	if errors.Is(err, link.ErrEndlessList) {
+		c.warn(err.Error())
+	} else if err != nil {
 		return nil, err
 	}
 	return c.explain(classifier, tools), nil

@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/tool/mcp/internal/link"
 )
 
 func TestExplain(t *testing.T) {
@@ -35,5 +37,23 @@ func TestExplain(t *testing.T) {
 
 		_, err = listTools(t.Context(), newPeer())
 		assert.ErrorContains(t, err, "has not listed its tools within 2m")
+	})
+}
+
+func TestExplainEndsAListThatDoesNot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := newPeer()
+		go func() {
+			for line := range server.heard {
+				if id := link.Member[int]([]byte(line), "id"); id > 0 {
+					fmt.Fprintln(server.says, answer(id, toolList, `"nextCursor":"more"`))
+				}
+			}
+		}()
+		tools, err := listTools(t.Context(), server)
+		assert.ErrorIs(t, err, link.ErrEndlessList)
+		assert.Len(t, tools, 2)
+		synctest.Wait()
+		close(server.heard)
 	})
 }

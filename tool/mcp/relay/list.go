@@ -19,7 +19,8 @@ const (
 		`,"io.modelcontextprotocol/clientCapabilities":` + capabilities
 )
 
-// listTools asks a server for its tools, and ends it.
+// listTools asks a server for its tools, and ends it. It also returns tools with
+// [link.ErrEndlessList].
 func listTools(ctx context.Context, server link.Server) ([]link.Tool, error) {
 	const patience = 2 * time.Minute // npx may have to download the server
 	ctx, cancel := context.WithTimeoutCause(ctx, patience, fmt.Errorf("the server has not listed its tools within %v", patience))
@@ -35,7 +36,7 @@ func listTools(ctx context.Context, server link.Server) ([]link.Tool, error) {
 	if !l.done {
 		return nil, fmt.Errorf("list the tools: %v", cmp.Or(context.Cause(ctx), l.err, err, exit, errEnded))
 	}
-	return l.found, nil
+	return l.found, l.err
 }
 
 // A lister is the least client that gets a list of tools. Unlike that of the SDK, it accepts every
@@ -44,6 +45,7 @@ type lister struct {
 	toServer *outbox
 	id       int
 	meta     string
+	pages    link.Listing
 	found    []link.Tool
 	done     bool
 	err      error
@@ -80,13 +82,18 @@ func (l *lister) receive(packet link.Packet) bool {
 }
 
 func (l *lister) addPage(result []byte) {
-	l.found = append(l.found, link.Tools(result)...)
-	switch cursor := link.Member[string](result, "nextCursor"); {
-	case cursor == "":
-		l.done = true
-	case len(l.found) > maxRequests:
-		l.err = fmt.Errorf("there are more than %d", maxRequests)
-	default:
+	for _, t := range link.Tools(result) {
+		isNew := l.pages.Add(t.Name)
+		if isNew {
+			l.found = append(l.found, t)
+		}
+	}
+	cursor := link.Member[string](result, "nextCursor")
+	if cursor != "" {
+		l.err = l.pages.NextPage()
+	}
+	l.done = cursor == "" || l.err != nil
+	if !l.done {
 		l.request("tools/list", fmt.Sprintf(`"cursor":%s,"_meta":{%s}`, link.Quote(cursor), l.meta))
 	}
 }

@@ -22,6 +22,7 @@ const (
 	maxBytes    = 128 << 20        // of a message, and of each outbox
 	maxRequests = 10_000           // without a response
 	grace       = 30 * time.Second // for a call that may never get its turn
+	lastWait    = time.Second      // for the client to read, when the relay has been told to end
 	repeatWait  = 2 * time.Minute  // for a person to give the input that a call needs
 )
 
@@ -47,7 +48,10 @@ type relay struct {
 	waiting   int // bytes of the calls that wait
 }
 
-var errEnded = errors.New("the server has ended")
+var (
+	errEnded  = errors.New("the server has ended")
+	errUnread = errors.New("the client has not read its last messages")
+)
 
 func (r *relay) run(parent context.Context, in io.Reader, out io.Writer) (err error) {
 	r.queue, err = order.NewQueue(r.config.warn, order.NoLimit)
@@ -83,6 +87,10 @@ func (r *relay) run(parent context.Context, in io.Reader, out io.Writer) (err er
 	// The server finishes before the claims end, because it may still be writing what they protect.
 	r.awaitRemoteChanges(parent)
 	cause, exit := context.Cause(ctx), r.server.End()
+	// Each of the remaining steps can wait for a client that does not read.
+	defer context.AfterFunc(parent, func() {
+		time.AfterFunc(lastWait, func() { dropClient(errUnread) })
+	})()
 	reader.Wait()
 	if errors.Is(cause, io.EOF) {
 		cause = exit
