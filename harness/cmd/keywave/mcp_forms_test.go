@@ -131,6 +131,15 @@ var formScenarios = []struct {
 		s.gets(s.client, `"progress":1`)
 		s.finish(s.client, call)
 	}},
+	{name: "a waiting call names the tool of its own client", forms: formsWithClient, transport: "stdio",
+		run: func(s formTrial) {
+			s.client.send("look")
+			holder := s.nextCall()
+			s.client.callWithProgress("change")
+			s.gets(s.client, `waits for call \d+ \(.*\): `+s.client.toolName("look"))
+			s.finish(s.client, holder)
+			s.finish(s.client, s.nextCall())
+		}},
 	{name: "a repeated call is not overtaken", run: func(s formTrial) {
 		s.client.send(`change {"a":1}`, `change {"a":2}`)
 		s.nextCall().result(`{"resultType":"input_required","requestState":"s"}`)

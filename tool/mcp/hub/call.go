@@ -6,6 +6,7 @@ import (
 	"errors"
 	"path"
 	"strings"
+	"sync"
 
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
@@ -19,8 +20,10 @@ import (
 type call struct {
 	*session
 	params   *sdk.CallToolParamsRaw
+	revision string // of the protocol, as the client uses it
 	caller   exec.Caller
 	progress progress
+	inner    sync.Map // the names of the tools that a program has called, by the index of the call
 }
 
 // run runs a call of the client when its turn has come.
@@ -31,7 +34,10 @@ func (s *session) run(ctx context.Context, r *sdk.CallToolRequest) (sdk.Result, 
 	s.roots.wait(ctx)
 	open := s.conn.find(r)
 	ticket := open.ticket // the connection leaves it, with the response
-	c := &call{session: s, params: r.Params, caller: exec.Caller{Lane: clientName(r.Session), Call: ticket.Index()}}
+	c := &call{
+		session: s, params: r.Params, revision: r.ProtocolVersion(),
+		caller: exec.Caller{Lane: clientName(r.Session), Call: ticket.Index()},
+	}
 	c.progress.start(ctx, r, c.isProgram())
 	defer c.progress.end()
 	// A client that does not read its results must not hold up other calls.
@@ -76,7 +82,14 @@ func (c *call) forward(ctx context.Context) (sdk.Result, error) {
 		r.SetError(err)
 		return r, nil
 	}
-	return newForwarded(sent)
+	result, err := newForwarded(sent)
+	if err != nil {
+		return nil, err
+	}
+	if c.revision < sessionless {
+		result.wrapStructuredContent()
+	}
+	return result, nil
 }
 
 // runIn runs the call in a pipeline.
@@ -91,13 +104,25 @@ func (c *call) runIn(ctx context.Context, tools tool.Tools) (sdk.Result, error) 
 
 // observe implements [tool.Pipeline.Observe].
 func (c *call) observe(_ context.Context, e tool.Event) error {
+	if e.Call.Parent != nil {
+		c.inner.Store(e.Call.Index, e.Call.Call.Name)
+	}
 	switch e.Stage {
 	case tool.Waiting:
-		c.tellWait(e.Call.Call.Name, "waits for "+e.Wait.String())
+		c.tellWait(e.Call.Call.Name, "waits for "+c.describe(e.Wait))
 	case tool.Progressed:
 		c.progress.say(e.Call.Call.Name + ": " + e.Text)
 	}
 	return nil
+}
+
+// describe says what a call of a program waits for.
+func (c *call) describe(w exec.Wait) string {
+	name, known := c.inner.Load(w.Call.Call)
+	if !known {
+		return order.Describe(w, "")
+	}
+	return order.Describe(w, name.(string))
 }
 
 // tellWait tells the client what a call of the named tool waits for.

@@ -4,6 +4,7 @@ package hub
 
 import (
 	"context"
+	"fmt"
 	"sync/atomic"
 	"time"
 
@@ -15,11 +16,22 @@ import (
 
 func hasRoots(c *sdk.ClientCapabilities) bool { return c != nil && c.RootsV2 != nil }
 
-// errNeedsInitialize makes a client with roots begin with initialize. In later versions of the
-// protocol, it cannot be asked for them when a server starts.
-var errNeedsInitialize = &jsonrpc.Error{
-	Code: sdk.CodeUnsupportedProtocolVersion, Message: "roots are passed on only after initialize",
-	Data: []byte(`{"supported":["2025-11-25"],"requested":"2026-07-28"}`),
+// checkDiscover decides whether a client with roots can go on without initialize. Only after
+// initialize can it be asked for them at any time, as the servers of older revisions expect. Those
+// would work without the limits that roots set, so the client gets their answer to server/discover,
+// after which it falls back to initialize.
+func (s *session) checkDiscover() error {
+	for _, server := range s.Servers {
+		info := s.upstream.Info(server.Name)
+		if info == nil || info.ProtocolVersion < sessionless {
+			const format = "the server %q gets the client's roots only after initialize: " +
+				"let the client fall back to that, or %s"
+			message := fmt.Sprintf(format, server.Name, useRelay)
+			return &jsonrpc.Error{Code: jsonrpc.CodeMethodNotFound, Message: message}
+		}
+	}
+	s.roots.allow() // a call in which a server asks for them now fails at once
+	return nil
 }
 
 // A rootSource asks the client for its roots whenever a server asks.
@@ -49,7 +61,7 @@ func (r *rootSource) list(ctx context.Context) (roots []mcp.Root, err error) {
 	}
 	result, err := r.client.ListRoots(ctx, nil)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("ask the client for its roots: %w", err)
 	}
 	for _, root := range result.Roots {
 		if root != nil {

@@ -74,10 +74,11 @@ func newSession(ctx context.Context, c Config) (s *session, err error) {
 const readyTime = 8 * time.Second
 
 // start connects to the servers, and waits for them.
-func (s *session) start(r sdk.Request) {
+func (s *session) start(method string, r sdk.Request) {
 	s.capabilities = capabilitiesOf(r)
 	s.Servers = slices.Clone(s.Servers)
-	if _, asks := r.GetParams().(*sdk.InitializeParams); asks && hasRoots(s.capabilities) {
+	canInitialize := method == "initialize" || method == "server/discover"
+	if canInitialize && hasRoots(s.capabilities) {
 		s.roots.client = r.GetSession().(*sdk.ServerSession)
 	} else if hasRoots(s.capabilities) {
 		s.warn("no server gets the client's roots, because it has not sent initialize: if one needs them, " + useRelay)
@@ -158,7 +159,11 @@ func (s *session) handle(next sdk.MethodHandler) sdk.MethodHandler {
 		case *sdk.DiscoverResult: // in newer versions of the protocol
 			result.Instructions = s.instructions
 		case *sdk.ListToolsResult:
-			result.Tools = s.list(clientName(r.(*sdk.ListToolsRequest).Session))
+			request := r.(*sdk.ListToolsRequest)
+			result.Tools = s.list(clientName(request.Session))
+			if request.ProtocolVersion() < sessionless {
+				dropOtherOutputSchemas(result.Tools)
+			}
 		}
 		return result, nil
 	}
@@ -166,15 +171,14 @@ func (s *session) handle(next sdk.MethodHandler) sdk.MethodHandler {
 
 // prepare does what the servers need before a message of the client is handled.
 func (s *session) prepare(method string, r sdk.Request) error {
-	switch {
-	case method == "ping":
+	if method == "ping" {
 		return nil
-	case method == "server/discover" && hasRoots(capabilitiesOf(r)):
-		return errNeedsInitialize
 	}
-	s.started.Do(func() { s.start(r) })
+	s.started.Do(func() { s.start(method, r) })
 	switch {
 	case s.roots.client == nil:
+	case method == "server/discover":
+		return s.checkDiscover()
 	case method == "notifications/initialized":
 		s.roots.expect()
 		s.roots.allow()

@@ -40,6 +40,7 @@ func (t *Ticket) stopNotices() {
 func (t *Ticket) tellWait(subject string, tell func(text string)) {
 	t.queue.mu.Lock()
 	last, lease := t.wait, t.lease
+	earlierTool := t.earlierTool()
 	t.queue.mu.Unlock()
 	if last == nil {
 		return
@@ -49,17 +50,35 @@ func (t *Ticket) tellWait(subject string, tell func(text string)) {
 		wait.Block, waits = lease.Blocked()
 	}
 	if waits {
-		tell(subject + "waits for " + describe(wait))
+		tell(subject + "waits for " + Describe(wait, earlierTool))
 	}
 }
 
-// describe leaves out the key of a server, which is a hash and tells a person nothing.
-func describe(w exec.Wait) string {
+// earlierTool returns the tool of the client's own call that this one waits for, or "". The caller
+// holds Queue.mu.
+func (t *Ticket) earlierTool() string {
+	if t.wait == nil {
+		return ""
+	}
+	earlier := t.queue.tickets[t.wait.Call.Call]
+	if earlier == nil {
+		return ""
+	}
+	return earlier.call.Tool
+}
+
+// Describe says what a call waits for. For an earlier call of the same client it adds earlierTool,
+// because clients do not number their calls. It leaves out the key of a server, which is a hash and
+// tells a person nothing.
+func Describe(w exec.Wait, earlierTool string) string {
 	if claims.IsWholeServer(w.Block.Mine) || claims.IsWholeServer(w.Block.Other) {
 		w.Block.Mine, w.Block.Other = plan.Claim{}, plan.Claim{}
 	}
 	if claims.IsWholeServer(w.Call.Mine) || claims.IsWholeServer(w.Call.Other) {
 		w.Call = plan.Blocker{Call: w.Call.Call, Reason: plan.ByExclusive}
+	}
+	if w.For == exec.WaitCall && earlierTool != "" {
+		return fmt.Sprintf("%v: %s", w, earlierTool)
 	}
 	return w.String()
 }
