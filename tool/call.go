@@ -44,6 +44,10 @@ const maxCalls = 100_000
 // A response without calls is an error if it has failed, is not finished, or was stopped by a
 // content filter. A limit of tokens is no error. A call that the host must answer and that is no
 // function, such as an apply_patch_call, is an error. Calls that the provider runs are left out.
+//
+// No calls do not always mean that the model has answered. If an Anthropic message ends with
+// "pause_turn" or "compaction", the provider has only paused the turn: add the message to the
+// conversation, and send the request again.
 func ParseCalls(response []byte) ([]Call, error) {
 	p := parser{calls: []Call{}}
 	if err := p.response(bytes.TrimPrefix(response, []byte("\uFEFF"))); err != nil {
@@ -123,6 +127,8 @@ func (p *parser) provider(o object) (ended jsontext.Value, err error) {
 		return o["stop_reason"], p.message(o)
 	case p.cause != "":
 		return nil, nil
+	case o["message"].Kind() == '{':
+		return nil, errors.New("it is only a part of a response, such as one choice: pass the whole response")
 	}
 	return nil, errors.New(`there are no calls in it: want the response of a provider, or {"calls": [...]}`)
 }
@@ -298,7 +304,7 @@ func (p *parser) function(o object) error {
 	}
 	f, err := members(o["function"])
 	if err != nil {
-		return err
+		return fmt.Errorf(`its member "function", with the name and the arguments: %w`, err)
 	}
 	if err := p.add(o["id"], f["name"], f["arguments"], false); err != nil {
 		return err

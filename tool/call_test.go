@@ -195,6 +195,15 @@ func TestParseCallsErrors(t *testing.T) {
 	}
 }
 
+func TestParseCallsNamesWhatIsMissing(t *testing.T) {
+	_, err := tool.ParseCalls([]byte(`{"role":"assistant","tool_calls":[{"name":"a","arguments":{}}]}`))
+	assert.ErrorContains(t, err, `call 1: its member "function"`)
+
+	_, err = tool.ParseCalls([]byte(`{"index":0,"finish_reason":"tool_calls",
+		"message":{"role":"assistant","tool_calls":[{"function":{"name":"a","arguments":"{}"}}]}}`))
+	assert.ErrorContains(t, err, "such as one choice: pass the whole response")
+}
+
 // A loop would end as if the model were done.
 func TestParseCallsDoesNotHideAFailure(t *testing.T) {
 	for _, c := range [][2]string{

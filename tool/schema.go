@@ -2,17 +2,13 @@ package tool
 
 import (
 	"bytes"
-	"encoding"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math/big"
 	"reflect"
 	"slices"
-	"strings"
-	"time"
 
-	infer "github.com/google/jsonschema-go/jsonschema"
+	"github.com/go-json-experiment/json/jsontext"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 	"github.com/santhosh-tekuri/jsonschema/v6/kind"
 	"golang.org/x/text/language"
@@ -24,12 +20,13 @@ import (
 
 // inputSchemas returns the schemas that arguments must satisfy, and the one that the model sees.
 func inputSchemas(in reflect.Type, given json.RawMessage, unchecked bool) (check []*jsonschema.Schema, shown json.RawMessage, err error) {
+	var accepted json.RawMessage
 	switch {
 	case !custom(in, true):
-		if shown, err = inferSchema(in, true); err != nil {
-			return nil, nil, err
+		if accepted, err = inferSchema(in, forCheck); err != nil {
+			return nil, nil, fmt.Errorf("type %v: %w", in, err)
 		}
-		s, err := compileSchema(shown)
+		s, err := compileSchema(accepted)
 		if err != nil {
 			return nil, nil, fmt.Errorf("type %v: %w", in, err)
 		}
@@ -38,7 +35,8 @@ func inputSchemas(in reflect.Type, given json.RawMessage, unchecked bool) (check
 		return nil, nil, fmt.Errorf("parameters are missing, and do not follow from %v", in)
 	}
 	if len(given) == 0 {
-		return check, shown, nil
+		shown, err = inferSchema(in, forModel)
+		return check, shown, err
 	}
 	given, err = plainJSON(given)
 	if err != nil {
@@ -52,7 +50,7 @@ func inputSchemas(in reflect.Type, given json.RawMessage, unchecked bool) (check
 		return nil, nil, fmt.Errorf("parameters: %w", err)
 	}
 	if len(check) > 0 {
-		if err := contradiction("", given, shown); err != nil {
+		if err := contradiction("", given, accepted); err != nil {
 			return nil, nil, fmt.Errorf("parameters contradict %v: %w", in, err)
 		}
 	}
@@ -64,88 +62,11 @@ func outputSchema(out reflect.Type) json.RawMessage {
 	if out == reflect.TypeFor[Result]() || out.Kind() == reflect.Interface || custom(out, false) {
 		return nil
 	}
-	shown, err := inferSchema(out, false)
+	shown, err := inferSchema(out, forOutput)
 	if err != nil {
 		return nil
 	}
 	return shown
-}
-
-// custom reports whether a type has a JSON encoding of its own.
-func custom(t reflect.Type, input bool) bool {
-	if input {
-		return reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]())
-	}
-	return t.Implements(reflect.TypeFor[json.Marshaler]())
-}
-
-// isText reports whether a type reads or writes itself as text.
-func isText(t reflect.Type, input bool) bool {
-	if input {
-		return reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]())
-	}
-	return t.Implements(reflect.TypeFor[encoding.TextMarshaler]())
-}
-
-// inferSchema returns the schema of what a type reads, or of what it writes.
-func inferSchema(t reflect.Type, input bool) (json.RawMessage, error) {
-	schemas := map[reflect.Type]*infer.Schema{ // types whose JSON does not follow from their kind
-		reflect.TypeFor[time.Time]():   {Type: "string"},
-		reflect.TypeFor[json.Number](): {Type: "number"},
-		reflect.TypeFor[big.Int]():     {Type: "integer"},
-		reflect.TypeFor[[]byte]():      {Type: "string", ContentEncoding: "base64"},
-	}
-	seen := map[reflect.Type]bool{}
-	var visit func(reflect.Type)
-	visit = func(t reflect.Type) {
-		if seen[t] || schemas[t] != nil {
-			return
-		}
-		seen[t] = true
-		switch k := t.Kind(); {
-		case k == reflect.Interface:
-		case k == reflect.Pointer:
-			visit(t.Elem())
-		case custom(t, input):
-			schemas[t] = &infer.Schema{} // anything
-		case isText(t, input):
-			schemas[t] = &infer.Schema{Type: "string"}
-		case k == reflect.Slice, k == reflect.Array, k == reflect.Map:
-			visit(t.Elem())
-		case k == reflect.Struct:
-			for i := range t.NumField() {
-				visit(t.Field(i).Type)
-			}
-		}
-	}
-	visit(t)
-	s, err := infer.ForType(t, &infer.ForOptions{TypeSchemas: schemas})
-	if err != nil {
-		return nil, err
-	}
-	if input {
-		withoutNulls(s)
-	}
-	if s.Type == "object" && s.Properties == nil {
-		s.Properties = map[string]*infer.Schema{} // some providers insist on it
-	}
-	return json.Marshal(s)
-}
-
-// withoutNulls removes null from the type of slices. An optional slice is marked omitempty, and some providers know no lists
-// of types.
-func withoutNulls(s *infer.Schema) {
-	if s == nil {
-		return
-	}
-	if slices.Equal(s.Types, []string{"null", "array"}) {
-		s.Type, s.Types = "array", nil
-	}
-	withoutNulls(s.Items)
-	withoutNulls(s.AdditionalProperties)
-	for _, p := range s.Properties {
-		withoutNulls(p)
-	}
 }
 
 // contradiction returns an error if no value, or none with some property, can satisfy both schemas.
@@ -163,8 +84,13 @@ func contradiction(at string, given, inferred json.RawMessage) error {
 	}
 	name := func(property string) string { return at + "/" + property }
 	if x, ok := a.Type.(string); ok {
-		if y, ok := b.Type.(string); ok && x != y && !(x == "integer" && y == "number") && !(x == "number" && y == "integer") {
-			return fmt.Errorf("%s is of type %s, and of type %s in Go", at, x, y)
+		overlap := typeAllows(b.Type, x) || x == "number" && typeAllows(b.Type, "integer")
+		if !overlap {
+			y := b.Type
+			if types, ok := y.([]any); ok {
+				y = types[len(types)-1] // not null, which comes first
+			}
+			return fmt.Errorf("%s is of type %s, and of type %v in Go", at, x, y)
 		}
 	}
 	for property, of := range a.Properties {
@@ -224,7 +150,7 @@ func violations(schemas []*jsonschema.Schema, raw json.RawMessage) []string {
 		if !errors.As(err, &invalid) {
 			return []string{err.Error()}
 		}
-		lines := violation(invalid)
+		lines := appendViolations(nil, invalid)
 		slices.Sort(lines)
 		return slices.Compact(lines)
 	}
@@ -233,10 +159,10 @@ func violations(schemas []*jsonschema.Schema, raw json.RawMessage) []string {
 
 var printer = english.NewPrinter(language.English)
 
-// violation returns the innermost causes of an error.
-func violation(e *jsonschema.ValidationError) (lines []string) {
+// appendViolations appends the innermost causes of an error.
+func appendViolations(lines []string, e *jsonschema.ValidationError) []string {
 	for _, cause := range e.Causes {
-		lines = append(lines, violation(cause)...)
+		lines = appendViolations(lines, cause)
 	}
 	if len(e.Causes) > 0 {
 		return lines
@@ -247,12 +173,23 @@ func violation(e *jsonschema.ValidationError) (lines []string) {
 	case *kind.Required:
 		slices.Sort(k.Missing)
 	}
-	where := "the arguments"
-	if len(e.InstanceLocation) > 0 {
-		where = ""
-		for _, name := range e.InstanceLocation {
-			where += "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(name)
-		}
+	what := shorten(e.ErrorKind.LocalizedString(printer), 200)
+	return append(lines, pathTo(e.InstanceLocation)+": "+what)
+}
+
+// pathTo returns the start of a JSON pointer. It reads no more names than it shows, because
+// arguments that contain themselves can be wrong at each of thousands of levels.
+func pathTo(names []string) string {
+	const most = 100
+	if len(names) == 0 {
+		return "the arguments"
 	}
-	return []string{shorten(where, 100) + ": " + shorten(e.ErrorKind.LocalizedString(printer), 200)}
+	var path jsontext.Pointer
+	for _, name := range names {
+		if len(path) > most {
+			break
+		}
+		path = path.AppendToken(name)
+	}
+	return shorten(string(path), most)
 }

@@ -1,6 +1,7 @@
 package tool
 
 import (
+	"bytes"
 	"encoding/json"
 	"reflect"
 	"regexp"
@@ -21,16 +22,20 @@ const emptyString = `""`
 
 var jsonTypes = []string{"null", "boolean", "integer", "number", "string", "array", "object"}
 
-// shapeOf returns the shape of the arguments of a tool.
+// shapeOf returns the shape of the arguments of a tool. Parameters are those of its Spec, if any.
 func shapeOf(in reflect.Type, parameters json.RawMessage) shape {
-	var s, inferred shape
+	s := shape{}
 	_ = json.Unmarshal(parameters, &s) // the rest is read despite a number that is too large
 	if s == nil || custom(in, true) {
 		return s
 	}
-	if raw, err := inferSchema(in, true); err == nil && json.Unmarshal(raw, &inferred) == nil {
-		s["allOf"] = append(as[[]any](s["allOf"]), inferred)
-	}
+	raw, _ := inferSchema(in, forCheck) // New has reported its error
+	// The inferred schema becomes a member of s, so its references must start there.
+	raw = bytes.ReplaceAll(raw, []byte(`"$ref":"#`), []byte(`"$ref":"#/goType`))
+	var inferred shape
+	_ = json.Unmarshal(raw, &inferred)
+	s["goType"] = inferred
+	s["allOf"] = append(as[[]any](s["allOf"]), inferred)
 	return s
 }
 

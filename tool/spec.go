@@ -24,8 +24,14 @@ import (
 //	Path  string `json:"path" jsonschema:"the file to read, relative to the root"`
 //	Limit int    `json:"limit,omitempty" jsonschema:"how many lines to read at most"`
 //
-// Fields without omitempty are required. With [json.RawMessage] as In, the tool gets the arguments as they are, and must
-// state its Parameters.
+// Fields follow the rules of [encoding/json], and those without omitempty or omitzero are required.
+// Null is accepted for a pointer, and wherever that package writes it. The schema shows null only
+// for a required pointer, because some providers refuse lists of types. A type that contains itself
+// is shown with "$ref". A field that JSON cannot fill, such as a channel or an interface with
+// methods, is an error of [New].
+//
+// With [json.RawMessage] as In, the tool gets the arguments as they are, and must state its
+// Parameters.
 //
 // Out is what the model gets: text if it is a string, and otherwise JSON. With [Result] as Out, the tool makes its result
 // itself. If that has a Code, it is an error, and the code is removed: codes are for hosts.
@@ -177,7 +183,11 @@ func New[In, Out any](s Spec[In, Out]) (*Tool, error) {
 		EndsTurn: s.EndsTurn, MakesCalls: s.MakesCalls, readOnly: s.ReadOnly, schemas: schemas,
 		timeout: s.Timeout, runTimeout: s.RunTimeout,
 	}
-	t.shape = sync.OnceValue(func() shape { return shapeOf(in, parameters) })
+	var given json.RawMessage // a copy, as the caller can change s.Parameters
+	if len(s.Parameters) > 0 {
+		given = parameters
+	}
+	t.shape = sync.OnceValue(func() shape { return shapeOf(in, given) })
 	decode := json.Unmarshal // it takes less than half the memory of a decoder
 	if hasInterface(in, map[reflect.Type]bool{}) {
 		decode = decodeNumbers

@@ -19,9 +19,6 @@ import (
 func errorOf(_ *tool.Tool, err error) error { return err }
 
 func TestNewRefuses(t *testing.T) {
-	type recursive struct {
-		Next *recursive `json:"next"`
-	}
 	with := func(change func(*tool.Spec[file, string])) error {
 		s := tool.Spec[file, string]{Name: "read", Run: read}
 		change(&s)
@@ -47,7 +44,6 @@ func TestNewRefuses(t *testing.T) {
 			Run:    func(context.Context, file) (tool.Result, error) { return tool.Result{}, nil },
 			Render: func(file, tool.Result) []tool.Block { return nil }})),
 		"use a struct or a map": errorOf(tool.New(tool.Spec[int, string]{Name: "t", Run: func(context.Context, int) (string, error) { return "", nil }})),
-		"cycle":                 errorOf(tool.New(tool.Spec[recursive, string]{Name: "t", Run: func(context.Context, recursive) (string, error) { return "", nil }})),
 
 		"parameters are missing":                             raw(``),
 		"parameters: the JSON: invalid character":            raw(`nope`),
@@ -77,10 +73,11 @@ func TestSchemasFollowFromTheTypes(t *testing.T) {
 	}
 	echo := newTool(t, tool.Spec[input, input]{Name: "t", Run: func(_ context.Context, in input) (input, error) { return in, nil }})
 	const properties = `"path":{"type":"string","description":"the file"},"when":{"type":"string"},"addr":{"type":"string"},
-		"big":{"type":["null","integer"]},"any":true,"tags":{"type":"object","additionalProperties":{"type":"integer"}}`
+		"any":true,"tags":{"type":"object","additionalProperties":{"type":"integer"}}`
 	assert.JSONEq(t, `{"type":"object","additionalProperties":false,"required":["path"],"properties":{`+properties+`,
-		"lines":{"type":"array","items":{"type":"array","items":{"type":"integer"}}}}}`, string(echo.Parameters))
+		"big":{"type":"integer"},"lines":{"type":"array","items":{"type":"array","items":{"type":"integer"}}}}}`, string(echo.Parameters))
 	assert.JSONEq(t, `{"type":"object","additionalProperties":false,"required":["path"],"properties":{`+properties+`,
+		"big":{"type":["null","integer"]},
 		"lines":{"type":["null","array"],"items":{"type":["null","array"],"items":{"type":"integer"}}}}}`, string(echo.Output))
 
 	const arguments = `{"path":"a","when":"2026-01-02T03:04:05Z","addr":"::1","big":123456789012345678901234567890,"any":1.10,"tags":{"x":1}}`
