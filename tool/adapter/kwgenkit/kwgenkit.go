@@ -4,9 +4,9 @@
 //
 // # What holds
 //
-// Conflicting calls run in the model's order, and the model gets the results in that order. This
-// holds for registered and unregistered tools. Prompt.Execute uses a registry of its own, so its
-// calls are not guarded.
+// Conflicting calls run in the model's order, and the model gets the results in that order, also
+// after an interrupt. This holds for registered and unregistered tools. Prompt.Execute uses a
+// registry of its own, so its calls are not guarded.
 //
 // When a tool interrupts, later calls that conflict with it are not run. Their result tells the
 // model to make them again. They do not interrupt too, because their tools would take the restart
@@ -57,6 +57,7 @@ type run struct {
 
 func (r *run) middleware(next ai.ModelFunc) ai.ModelFunc {
 	return func(ctx context.Context, req *ai.ModelRequest, cb ai.ModelStreamCallback) (*ai.ModelResponse, error) {
+		sortByRefs(req)
 		r.message.Load().sortResults(req)
 		resp, err := next(ctx, req, cb)
 		if err != nil || resp == nil {

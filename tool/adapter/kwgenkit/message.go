@@ -91,3 +91,29 @@ func (m *message) sortResults(req *ai.ModelRequest) {
 	}
 	results.Content = parts
 }
+
+// sortByRefs puts the last results of a request in the order of their calls. After a resume,
+// Genkit lists them as they finish, and no message of this run knows the calls.
+func sortByRefs(req *ai.ModelRequest) {
+	n := len(req.Messages)
+	if n < 2 || req.Messages[n-1].Role != ai.RoleTool {
+		return
+	}
+	calls, results := req.Messages[n-2], req.Messages[n-1]
+	var sorted []*ai.Part
+	rest := slices.Clone(results.Content)
+	for _, c := range calls.Content {
+		i := slices.IndexFunc(rest, func(r *ai.Part) bool {
+			return c.IsToolRequest() && r.IsToolResponse() &&
+				r.ToolResponse.Ref == c.ToolRequest.Ref && r.ToolResponse.Name == c.ToolRequest.Name
+		})
+		if i >= 0 {
+			sorted = append(sorted, rest[i])
+			rest = slices.Delete(rest, i, i+1)
+		}
+	}
+	sorted = append(sorted, rest...)
+	if !slices.Equal(sorted, results.Content) { // the message can be one that the host shares
+		results.Content = sorted
+	}
+}
