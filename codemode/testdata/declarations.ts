@@ -7,7 +7,7 @@ declare const tools: {
   grep(args: {
     limit?: number;
     options?: {
-      case?: null | boolean;
+      case?: boolean;
       extras?: { [key: string]: unknown };
     };
     /** where to look */
