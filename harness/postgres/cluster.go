@@ -79,7 +79,10 @@ func (c *Cluster) open(ctx context.Context, url string) error {
 	// The protocol needs these two, whatever the defaults of the database are.
 	conn.RuntimeParams["client_encoding"] = "UTF8"
 	conn.RuntimeParams["standard_conforming_strings"] = "on"
-	conn.ConnectTimeout = c.lease / 4
+	// An attempt has a quarter of the lease time, in which it must get past the silent servers.
+	conn.ConnectTimeout = c.lease / 4 / time.Duration(countServers(&conn.Config))
+	// After a ping without an answer, the pool would lack that connection for 15 seconds: see try.
+	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false }
 	conn.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite // a standby is of no use
 	host, _ := os.Hostname()                                                 // which only people read
 	c.name = fmt.Sprintf("%s, process %d", host, os.Getpid())
@@ -97,7 +100,7 @@ func (c *Cluster) open(ctx context.Context, url string) error {
 		err = c.migrate(ctx)
 	}
 	if err == nil {
-		err = c.tidy(ctx)
+		err = c.pool.AcquireFunc(ctx, func(conn *pgxpool.Conn) error { return tidy(ctx, conn.Conn()) })
 	}
 	if err != nil {
 		c.closePools()
@@ -109,12 +112,15 @@ func (c *Cluster) open(ctx context.Context, url string) error {
 // The database can have a stricter default, and a pooler passes no setting for a whole connection.
 const readCommitted = `set transaction isolation level read committed`
 
+// A statement uses a connection, and leaves no transaction open.
+type statement func(ctx context.Context, db *pgx.Conn) error
+
 // retryDelay is how long a statement waits that the database could not answer.
 const retryDelay = 50 * time.Millisecond
 
 // retry calls f until the database answers, or ctx is done. If an answer was lost, f has had its effect already: it must be
 // possible to repeat it.
-func (c *Cluster) retry(ctx context.Context, f func(ctx context.Context) error) error {
+func (c *Cluster) retry(ctx context.Context, f statement) error {
 	for limit := c.lease / 4; ; {
 		err := c.try(ctx, c.pool, limit, f)
 		if err == nil || !temporary(err) {
@@ -131,17 +137,39 @@ func (c *Cluster) retry(ctx context.Context, f func(ctx context.Context) error) 
 	}
 }
 
-// try calls f once, with a time limit. A network that drops packets reports no error: if the time is up, no other connection is
-// used again either.
-func (c *Cluster) try(ctx context.Context, pool *pgxpool.Pool, limit time.Duration, f func(ctx context.Context) error) error {
+// try calls f once, with a time limit, because a network that drops packets reports no error.
+func (c *Cluster) try(ctx context.Context, pool *pgxpool.Pool, limit time.Duration, f statement) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	err := f(ctx)
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		pool.Reset()
-	}
+	conn, err := pool.Acquire(ctx)
 	if isFull(err) {
 		c.reportFull(err)
+	}
+	if err != nil {
+		return err // if the pool is still connecting, the next attempt gets that connection
+	}
+	err = f(ctx, conn.Conn())
+	if !conn.Conn().IsClosed() {
+		conn.Release()
+		return err
+	}
+	if !errors.Is(ctx.Err(), context.Canceled) {
+		pool.Reset() // the other connections are probably broken too
+	}
+	// pgx closes this one in the background, and waits 15 seconds for a silent server. Its place
+	// in the pool is needed before that.
+	conn.Hijack()
+	return err
+}
+
+// tryTwice is for a statement that must not wait for the database. The second attempt has a new
+// connection, in case the first one had broken while it was idle.
+func (c *Cluster) tryTwice(ctx context.Context, f statement) error {
+	ctx, cancel := context.WithTimeout(ctx, c.lease)
+	defer cancel()
+	err := c.try(ctx, c.pool, c.lease, f)
+	if err != nil && ctx.Err() == nil {
+		err = c.try(ctx, c.pool, c.lease, f)
 	}
 	return err
 }

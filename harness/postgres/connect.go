@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -47,6 +48,19 @@ func (o Options) poolConfig(url string) (*pgxpool.Config, error) {
 	return config, nil
 }
 
+// countServers returns how many servers a URL names. pgx can list each twice, with and without TLS.
+func countServers(config *pgconn.Config) int {
+	type server struct {
+		host string
+		port uint16
+	}
+	servers := map[server]bool{{config.Host, config.Port}: true}
+	for _, other := range config.Fallbacks {
+		servers[server{other.Host, other.Port}] = true
+	}
+	return len(servers)
+}
+
 // awaitRoom waits until both pools have a connection.
 func (c *Cluster) awaitRoom(ctx context.Context) error {
 	const longestPause = 4 * time.Second
@@ -68,11 +82,19 @@ func (c *Cluster) awaitRoom(ctx context.Context) error {
 	}
 }
 
-// isFull reports whether the server, the database or the user has too many connections.
+// isFull reports whether the server, the database or the user has too many connections, at
+// PostgreSQL or at PgBouncer.
 func isFull(err error) bool {
 	const tooManyConnections = "53300"
 	var refused *pgconn.PgError
-	return errors.As(err, &refused) && refused.Code == tooManyConnections
+	if !errors.As(err, &refused) {
+		return false
+	}
+	// PgBouncer has one code for all its errors, and names the setting: max_client_conn,
+	// max_db_client_connections or max_user_client_connections.
+	const protocolViolation = "08P01"
+	isFullPooler := refused.Code == protocolViolation && strings.Contains(refused.Message, "_client_conn")
+	return refused.Code == tooManyConnections || isFullPooler
 }
 
 func (c *Cluster) reportFull(err error) {

@@ -55,6 +55,27 @@
 // lease time, their calls are cancelled, and [Cluster.Lead] returns [session.ErrLocked]. Call it
 // again, and continue the session as after a crash. The Cluster and its domains stay usable.
 //
+// # Failover
+//
+// A URL can name several servers, as postgres://db1,db2/keywave does. Hosts use the first one that
+// accepts writes, so the old primary must be stopped when a standby is promoted. The servers share a
+// quarter of the lease time to answer a new connection.
+//
+// With a synchronous standby, a failover is an outage like any other. No calls overlap, none runs
+// twice, and work goes on within two lease times of the promotion. Do not turn off
+// synchronous_commit or fsync.
+//
+// An asynchronous standby can lack the last changes. A failover to it can lose
+//
+//   - the last events of a session. Calls that have run are then missing from its log, or count as
+//     not run, so the model can ask for them again. If the session's leader is still running, it
+//     gets [session.ErrLocked].
+//   - messages for which [Cluster.Tell] has returned.
+//   - claims: for up to a quarter of the lease time, two hosts can have the same one.
+//
+// Fencing tokens are still higher than before, if the clocks of the two servers differ by less than
+// the failover takes.
+//
 // # The database
 //
 // Tested with PostgreSQL 15 and 18. [Open] creates the tables, in the schema keywave, and later releases bring them up to date.
@@ -72,17 +93,13 @@
 // Writers queue for the row with advisory locks, whose first key is 0x6b657977.
 //
 // A host has up to pool_max_conns connections for its sessions, and as many for its domains. That is a parameter of the URL. The
-// default is the number of processors, and at least 4. If the URL names several servers, the one that accepts writes is used.
-// [OpenWith] can set another default, and wait while the server has no free connections.
+// default is the number of processors, and at least 4.
+// [OpenWith] can set another default, and wait while the server or PgBouncer has no free connections.
 //
 // What hosts leave behind is removed after an hour or two, as long as another host uses domains.
 // Delivered messages are removed after a day. Sessions stay until they are removed.
 // They hold arguments and results in clear text: use a database that only the hosts can read,
 // and sslmode=verify-full if others can read the network.
-//
-// After a failover to a standby that lacks the last changes, fencing tokens are still higher than before if the clocks of the two
-// servers differ by less than the failover takes. But what is lost is lost: the end of a session, and for up to a quarter of the
-// lease time, two hosts can have one claim. Synchronous replication prevents that. Do not turn off synchronous_commit or fsync.
 //
 // [its manual]: https://github.com/keywave-go/keywave/blob/main/harness/cmd/keywave/README.md#several-machines
 package postgres

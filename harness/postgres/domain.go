@@ -40,7 +40,9 @@ func (l *domainLog) Append(ctx context.Context, after uint64, records ...line.Re
 		})
 		return err
 	})
-	err = l.try(ctx, l.leases, l.lease/4, func(ctx context.Context) error { return l.leases.SendBatch(ctx, &b).Close() })
+	err = l.try(ctx, l.leases, l.lease/4, func(ctx context.Context, db *pgx.Conn) error {
+		return db.SendBatch(ctx, &b).Close()
+	})
 	return entries, err
 }
 
@@ -81,8 +83,9 @@ func (l *domainLog) Wait(ctx context.Context, after uint64) error {
 		case <-time.After(delay):
 		}
 		grown := false
-		err := l.try(context.WithoutCancel(ctx), l.leases, l.lease/4, func(ctx context.Context) error { // a cancel costs the connection
-			return l.leases.QueryRow(ctx, `select exists (select from keywave.domain where name = $1 and seq > $2::bigint)`,
+		uncancelled := context.WithoutCancel(ctx) // a cancel costs the connection
+		err := l.try(uncancelled, l.leases, l.lease/4, func(ctx context.Context, db *pgx.Conn) error {
+			return db.QueryRow(ctx, `select exists (select from keywave.domain where name = $1 and seq > $2::bigint)`,
 				l.domain, int64(after)).Scan(&grown)
 		})
 		if err != nil || grown {

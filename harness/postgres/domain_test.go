@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -144,7 +145,7 @@ func TestStandbyIsNotUsed(t *testing.T) {
 }
 
 // startPooler returns the URL of a database behind a connection pooler in transaction mode.
-func startPooler(t *testing.T, url string) string {
+func startPooler(t *testing.T, url string, settings ...string) string {
 	config, err := pgx.ParseConfig(url)
 	require.NoError(t, err)
 	port, err := freePort()
@@ -159,7 +160,8 @@ unix_socket_dir =
 auth_type = any
 pool_mode = transaction
 default_pool_size = 3
-`, database.port, port), 0o644))
+%s
+`, database.port, port, strings.Join(settings, "\n")), 0o644))
 	cmd := database.command("pgbouncer", file)
 	require.NoError(t, cmd.Start(), "install the package pgbouncer")
 	t.Cleanup(func() {
@@ -172,4 +174,15 @@ default_pool_size = 3
 		return err == nil && c.Close(context.Background()) == nil
 	}, time.Minute, 20*time.Millisecond)
 	return url
+}
+
+func TestOpenWaitsForAFullPooler(t *testing.T) {
+	url := startPooler(t, newDatabase(t), "max_client_conn = 3")
+	others := []*pgx.Conn{connect(t, url), connect(t, url)}
+	makeRoom := func(error) { others[0].Close(t.Context()) }
+	c, err := postgres.OpenWith(t.Context(), url, postgres.Options{PoolSize: 1, OnFull: makeRoom})
+	require.NoError(t, err)
+	defer c.Close()
+	assert.True(t, others[0].IsClosed(), "OnFull was called")
+	acquire(t, c)
 }

@@ -31,9 +31,12 @@ func (c *Cluster) Tell(ctx context.Context, id, text string, attachments ...tool
 		return err
 	}
 	key := rand.Text()
-	err = c.retry(ctx, func(ctx context.Context) error {
-		_, err := c.pool.Exec(ctx, `with old as (delete from keywave.inbox where told < now() - interval '1 day')
-			insert into keywave.inbox (id, session, content) values ($1, $2, $3) on conflict (id) do nothing`,
+	err = c.retry(ctx, func(ctx context.Context, db *pgx.Conn) error {
+		// A repeat writes too, so that it waits for a synchronous standby. The first attempt can
+		// have been cancelled during that wait, which leaves its row on the primary alone.
+		_, err := db.Exec(ctx, `with old as (delete from keywave.inbox where told < now() - interval '1 day')
+			insert into keywave.inbox (id, session, content) values ($1, $2, $3)
+			on conflict (id) do update set sent = excluded.sent`,
 			key, id, string(content))
 		return err
 	})
@@ -54,8 +57,8 @@ func (c *Cluster) deliver(ctx context.Context, id string, log *session.Log) erro
 		Content []tool.Block
 	}
 	var messages []message
-	err := c.retry(ctx, func(ctx context.Context) (err error) {
-		rows, _ := c.pool.Query(ctx, `select number, content from keywave.inbox
+	err := c.retry(ctx, func(ctx context.Context, db *pgx.Conn) (err error) {
+		rows, _ := db.Query(ctx, `select number, content from keywave.inbox
 			where session = $1 and told is null order by number`, id)
 		messages, err = pgx.CollectRows(rows, pgx.RowToStructByPos[message])
 		return err

@@ -28,9 +28,9 @@ type Session struct {
 // Sessions returns all sessions, sorted by ID. One that was told something but never led has no
 // events.
 func (c *Cluster) Sessions(ctx context.Context) (sessions []Session, err error) {
-	err = c.retry(ctx, func(ctx context.Context) (err error) {
+	err = c.retry(ctx, func(ctx context.Context, db *pgx.Conn) (err error) {
 		// An event can have megabytes, and its time is among the first members.
-		rows, _ := c.pool.Query(ctx, `select id, coalesce(last, 0), coalesce(waiting, 0), coalesce((
+		rows, _ := db.Query(ctx, `select id, coalesce(last, 0), coalesce(waiting, 0), coalesce((
 				select substring(encode(substring(event for 200), 'escape') from '"time":"([^"]*)"')
 				from keywave.event where session = id and seq = last), ''),
 				exists (select from keywave.host
@@ -95,8 +95,8 @@ func (c *Cluster) Remove(ctx context.Context, id string) error {
 func (c *Cluster) remove(ctx context.Context, id string, token uint64) error {
 	// This is a statement of its own: a delete that is repeated after a lost answer finds nothing.
 	found := false
-	err := c.retry(ctx, func(ctx context.Context) error {
-		return c.pool.QueryRow(ctx, `select exists (select from keywave.session where id = $1)
+	err := c.retry(ctx, func(ctx context.Context, db *pgx.Conn) error {
+		return db.QueryRow(ctx, `select exists (select from keywave.session where id = $1)
 			or exists (select from keywave.inbox where session = $1 and told is null)`, id).Scan(&found)
 	})
 	if err != nil {
@@ -110,8 +110,8 @@ func (c *Cluster) remove(ctx context.Context, id string, token uint64) error {
 	if err != nil {
 		return err
 	}
-	return s.fenced(c.retry(ctx, func(ctx context.Context) error {
-		return c.pool.QueryRow(ctx, `with s as (
+	return s.fenced(c.retry(ctx, func(ctx context.Context, db *pgx.Conn) error {
+		return db.QueryRow(ctx, `with s as (
 				delete from keywave.session where id = $1 and writer = $2::bigint returning id
 			), e as (
 				delete from keywave.event using s where session = s.id

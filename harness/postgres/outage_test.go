@@ -93,3 +93,21 @@ func TestLeadAgainDuringAnOutage(t *testing.T) {
 	assert.Equal(t, tool.Interrupted, v.Call("1.1.1").Result.Code)
 	assert.Equal(t, "worked", v.Call("2.1.1").Result.Text())
 }
+
+// Follow does not wait for the database once its context is done.
+func TestSavedEventsAreReadAfterIdleConnectionsHaveBroken(t *testing.T) {
+	t.Parallel()
+	proxy, drop := newDropper(t, newDatabase(t))
+	c := open(t, proxy)
+	require.NoError(t, c.Tell(t.Context(), "42", "go"))
+	require.NoError(t, c.Lead(t.Context(), "42", func(context.Context, *session.Log) error { return nil }))
+	done, cancel := context.WithCancel(t.Context())
+	cancel()
+	drop()
+	events := 0
+	for _, err := range c.Follow(done, "42") {
+		require.NoError(t, err)
+		events++
+	}
+	assert.Positive(t, events)
+}

@@ -78,8 +78,8 @@ func (c *Cluster) migrate(ctx context.Context) error {
 }
 
 // tidy removes the domains that no host has used for an hour. Their numbers do not begin anew, because they follow the clock.
-func (c *Cluster) tidy(ctx context.Context) error {
-	_, err := c.pool.Exec(ctx, readCommitted+`; with idle as (
+func tidy(ctx context.Context, db *pgx.Conn) error {
+	_, err := db.Exec(ctx, readCommitted+`; with idle as (
 			select name from keywave.domain d where seq < `+hourAgo+`
 			and not exists (select from keywave.host where domain = d.name and data <> '') for update skip locked
 		), hosts as (

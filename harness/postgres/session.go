@@ -116,8 +116,8 @@ type store struct {
 // openStore makes this host the only writer of a session, unless a later one was granted its lease already.
 func (c *Cluster) openStore(leads context.Context, id string, token uint64) (*store, error) {
 	s := &store{Cluster: c, session: id, ctx: leads, writer: int64(token)}
-	return s, s.fenced(c.retry(leads, func(ctx context.Context) error {
-		return c.pool.QueryRow(ctx, `insert into keywave.session as s (id, writer) values ($1, $2::bigint)
+	return s, s.fenced(c.retry(leads, func(ctx context.Context, db *pgx.Conn) error {
+		return db.QueryRow(ctx, `insert into keywave.session as s (id, writer) values ($1, $2::bigint)
 			on conflict (id) do update set writer = excluded.writer where s.writer <= excluded.writer
 			returning last`, id, s.writer).Scan(&s.last)
 	}))
@@ -144,9 +144,9 @@ func (s *store) Append(records [][]byte) error {
 		}
 	}
 	next := s.last + int64(len(records))
-	err := s.retry(s.ctx, func(ctx context.Context) error {
+	err := s.retry(s.ctx, func(ctx context.Context, db *pgx.Conn) error {
 		// If the answer to an earlier attempt was lost, last has its new value already.
-		return s.pool.QueryRow(ctx, `with s as (
+		return db.QueryRow(ctx, `with s as (
 				update keywave.session set last = $4::bigint
 				where id = $1 and writer = $2::bigint and last in ($3::bigint, $4::bigint) returning id
 			), e as (
@@ -170,17 +170,15 @@ func (s *store) Records(n uint64) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		for {
 			var records [][]byte
-			read := func(ctx context.Context) (err error) {
-				rows, _ := s.pool.Query(ctx, `select event from keywave.event
+			read := func(ctx context.Context, db *pgx.Conn) (err error) {
+				rows, _ := db.Query(ctx, `select event from keywave.event
 					where session = $1 and seq > $2::bigint order by seq limit $3::int`, s.session, int64(n), page)
 				records, err = pgx.CollectRows(rows, pgx.RowTo[[]byte])
 				return err
 			}
 			err := s.retry(s.ctx, read)
 			if s.ctx.Err() != nil { // what is saved can still be read, if that works at once
-				ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), s.lease)
-				err = read(ctx)
-				cancel()
+				err = s.tryTwice(context.WithoutCancel(s.ctx), read)
 			}
 			if err != nil {
 				yield(nil, fmt.Errorf("read session %s: %w", s.session, err))

@@ -14,10 +14,10 @@ import (
 func (c *Cluster) startWatching() {
 	ctx, stop := context.WithCancel(context.Background())
 	c.stopWatching = stop
-	tidy := func(ctx context.Context) error { return c.retry(ctx, c.tidy) }
+	tidyUp := func(ctx context.Context) error { return c.retry(ctx, tidy) }
 	c.watchers.Go(func() { repeat(ctx, inboxDelay, c.checkInboxes) })
 	c.watchers.Go(func() { repeat(ctx, c.lease/4, c.sweep) })
-	c.watchers.Go(func() { repeat(ctx, time.Hour, tidy) })
+	c.watchers.Go(func() { repeat(ctx, time.Hour, tidyUp) })
 }
 
 // repeat makes a query at an interval until ctx is done. While the server is slow, a short interval
@@ -89,8 +89,8 @@ func (c *Cluster) checkInboxes(ctx context.Context) error {
 }
 
 func (c *Cluster) queryNames(ctx context.Context, sql string, args ...any) (names []string, err error) {
-	err = c.retry(ctx, func(ctx context.Context) (err error) {
-		rows, _ := c.pool.Query(ctx, sql, args...)
+	err = c.retry(ctx, func(ctx context.Context, db *pgx.Conn) (err error) {
+		rows, _ := db.Query(ctx, sql, args...)
 		names, err = pgx.CollectRows(rows, pgx.RowTo[string])
 		return err
 	})

@@ -27,7 +27,8 @@ type commandLine struct {
 
 func reportFull(err error) {
 	fmt.Fprintln(os.Stderr, "keywave-cluster: the database has no free connections, so this command waits. "+
-		"Each one needs two: end other agents, raise max_connections, or use a pooler such as PgBouncer.")
+		"Each one needs two: end other agents, raise max_connections, or use a pooler such as PgBouncer "+
+		"with a higher max_client_conn.")
 	fmt.Fprintln(os.Stderr, command.Printable(err.Error()))
 }
 
