@@ -18,6 +18,12 @@
 // its output so far. A command that takes more than half a second reports its last lines with
 // [tool.Report]. It has no input and no terminal, and git opens no editor in it.
 //
+// If a terminal would hide more than 1 KiB of the output, such as colours and the earlier states of
+// a progress bar, the model gets only what a terminal would show, and a note that says so. The value
+// has the same text only if the output is longer than 32 KiB.
+//
+// Linux takes commands of less than 128 KiB, and macOS of 1 MiB with the environment.
+//
 // A command that was killed, or whose background jobs were, counts as failed for
 // [tool.Pipeline.SkipDependents]. Commands answer as in an ordinary bash, except that [Env] turns
 // off pagers, CDPATH, BASH_ENV, TAR_OPTIONS, ripgrep's configuration and git's log.showSignature.

@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -20,6 +21,16 @@ type output struct {
 	ExitCode         int    `json:"exitCode"`
 	TimedOut         bool   `json:"timedOut,omitempty"`
 	KilledBackground bool   `json:"killedBackground,omitempty"`
+
+	condensed string // what the model reads in place of Output, if that differs
+}
+
+// add adds text to the end of the output.
+func (out *output) add(text string) {
+	out.Output += text
+	if out.condensed != "" {
+		out.condensed += text
+	}
 }
 
 // killed reports whether the command, or a part of it, was ended before it had done its work.
@@ -27,7 +38,7 @@ func (out output) killed() bool { return out.TimedOut || out.KilledBackground ||
 
 // text returns what the model reads.
 func (out output) text() string {
-	text := out.Output
+	text := cmp.Or(out.condensed, out.Output)
 	if out.KilledBackground {
 		text += "\n[What the command left running in the background was killed. " +
 			"Start a server in the same command that uses it.]"
@@ -41,9 +52,54 @@ func (out output) text() string {
 	return strings.TrimPrefix(cmp.Or(text, "[no output]"), "\n")
 }
 
+// A capture takes the output of a command. It is safe for concurrent use.
+type capture struct {
+	mu       sync.Mutex
+	raw      ends
+	terminal *terminal
+	crlfs    int // the terminal drops their CR, but they are ordinary text
+}
+
+func newCapture() *capture { return &capture{terminal: newTerminal()} }
+
+func (c *capture) Write(p []byte) (int, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.terminal.write(p)
+	c.crlfs += bytes.Count(p, []byte("\r\n"))
+	return c.raw.Write(p)
+}
+
+func (c *capture) shown() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.terminal.text().String()
+}
+
+// maxHidden is how many bytes that a terminal would not show can stay in the model's text. A few
+// cost little, and can be what the model is looking for.
+const maxHidden = 1 << 10
+
+// result returns the output for programs, and a condensed one for the model if much of it is
+// hidden. Programs get that too if the whole output is too long.
+func (c *capture) result() (value, condensed string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	shown := c.terminal.text()
+	hidden := c.raw.size() - c.crlfs - shown.size()
+	if hidden <= maxHidden {
+		return c.raw.String(), ""
+	}
+	const note = "[%d bytes that a terminal would not show are left out; cat -v shows them.]\n"
+	condensed = fmt.Sprintf(note, hidden) + shown.String()
+	if c.raw.size() > 2*maxEnd {
+		return condensed, condensed
+	}
+	return c.raw.String(), condensed
+}
+
 // ends keeps the beginning and the end of what is written to it.
 type ends struct {
-	mu         sync.Mutex
 	head, tail []byte
 	left       int // bytes between them that are gone
 }
@@ -51,8 +107,6 @@ type ends struct {
 const maxEnd = 16 << 10 // bytes that are kept of each end
 
 func (e *ends) Write(p []byte) (int, error) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
 	n := min(len(p), maxEnd-len(e.head))
 	e.head = append(e.head, p[:n]...)
 	e.tail = append(e.tail, p[n:]...)
@@ -63,9 +117,12 @@ func (e *ends) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// size returns how many bytes were written.
+func (e *ends) size() int { return len(e.head) + e.left + len(e.tail) }
+
+func (e *ends) clone() *ends { return &ends{slices.Clone(e.head), slices.Clone(e.tail), e.left} }
+
 func (e *ends) String() string {
-	e.mu.Lock()
-	defer e.mu.Unlock()
 	tail, left := e.tail, e.left
 	if gone := len(tail) - maxEnd; gone > 0 {
 		tail, left = tail[gone:], left+gone
@@ -79,7 +136,7 @@ func (e *ends) String() string {
 
 // report reports the last lines whenever they have changed, until stop is called. Each report is
 // an event in the log, so quick commands make none, and long ones fewer and fewer.
-func (e *ends) report(ctx context.Context) (stop func()) {
+func (c *capture) report(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var reporter sync.WaitGroup
 	reporter.Go(func() {
@@ -89,7 +146,7 @@ func (e *ends) report(ctx context.Context) (stop func()) {
 				return
 			case <-time.After(min(time.Second/2+time.Since(start)/60, 5*time.Second)):
 			}
-			if lines := lastLines(e.String()); lines != last {
+			if lines := lastLines(c.shown()); lines != last {
 				tool.Report(ctx, lines)
 				last = lines
 			}

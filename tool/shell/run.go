@@ -8,6 +8,7 @@ import (
 	"os"
 	osexec "os/exec"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/keywave-go/keywave/exec"
@@ -17,14 +18,18 @@ import (
 
 // run runs a command, and ends all processes that it has started.
 func run(ctx context.Context, bash, dir, command string, o options) (output, error) {
-	var text ends
+	text := newCapture()
 	cmd := bashCommand(bash, command)
 	cmd.Dir, cmd.Env = dir, append(environment(), machine.Env()...)
 	cmd.Env = append(cmd.Env, "PWD="+bashPath(dir)) // bash believes a PWD with links
 	cmd.Env = append(cmd.Env, o.env...)
-	cmd.Stdout, cmd.Stderr = &text, &text
+	cmd.Stdout, cmd.Stderr = text, text
 	cmd.WaitDelay = group.Grace
 	processes, unwatch, err := start(ctx, cmd, o.leaseTime)
+	if errors.Is(err, syscall.E2BIG) {
+		return output{}, fmt.Errorf("the command has %d bytes, which is too long: %s; "+
+			"write long texts to a file first, or use several commands", len(command), commandLimits)
+	}
 	if err != nil {
 		return output{}, err
 	}
@@ -35,22 +40,25 @@ func run(ctx context.Context, bash, dir, command string, o options) (output, err
 	processes.Close()
 	killed := unwatch()
 	stop()
-	out.Output = text.String()
+	out.Output, out.condensed = text.result()
+	soFar := cmp.Or(out.condensed, out.Output)
 	var exit *osexec.ExitError
 	switch {
 	case ctx.Err() != nil:
-		return output{}, endedEarly(out.Output, context.Cause(ctx))
+		return output{}, endedEarly(soFar, context.Cause(ctx))
 	case killed && out.ExitCode < 0:
-		return output{}, endedEarly(out.Output, errStopped)
+		return output{}, endedEarly(soFar, errStopped)
 	case out.ExitCode < 0 && !out.TimedOut && cmd.ProcessState != nil:
 		// bash replaces itself with the last program, so nobody else reports that one's crash.
-		out.Output += fmt.Sprintf("\n[%v]", cmd.ProcessState)
+		out.add(fmt.Sprintf("\n[%v]", cmd.ProcessState))
 		return out, nil
 	case err == nil, out.TimedOut, errors.As(err, &exit), errors.Is(err, osexec.ErrWaitDelay):
 		return out, nil
 	}
 	return output{}, err
 }
+
+const commandLimits = "Linux takes less than 128 KiB, and macOS 1 MiB with the environment"
 
 var errStopped = errors.New("the host was stopped for too long, so the command was killed")
 

@@ -140,3 +140,15 @@ func TestGitOpensNoEditor(t *testing.T) {
 	assert.Equal(t, 2, strings.Count(text, "No editor was opened."), text)
 	assert.Contains(t, text, "subject first\n")
 }
+
+func TestACommandThatIsTooLongNamesTheLimit(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("other systems have other limits")
+	}
+	root := newRoot(t)
+	longest := "echo ran #" + strings.Repeat("x", 128<<10-11)
+	assert.Equal(t, "ran\n", runCommand(t, t.Context(), root, arguments{Command: longest}).Text())
+	r := runCommand(t, t.Context(), root, arguments{Command: longest + "x"})
+	assert.True(t, r.IsError)
+	assert.Contains(t, r.Text(), "has 131072 bytes, which is too long: Linux takes less than 128 KiB")
+}
