@@ -28,7 +28,8 @@
 // [Workspace.Restore] brings the versions back. A version is a hash of all bytes of the file.
 //
 // A file that the tools have never read has no known version, so a write replaces it, whatever it
-// holds. If people or other agents work in the directory, call [Workspace.ProtectUnseen].
+// holds. If people or other agents work in the directory, call [Workspace.ProtectUnseen]. Edits then
+// rely on their text, and not on the version that was last read.
 //
 // Of two calls that change the same version, one fails, also if they are in different processes of
 // a machine. For the check and the replacement, a call locks the directory of the file (flock, or a

@@ -35,11 +35,19 @@ func (in *editArgs) draft(ctx context.Context, w *workspace, p keys.Path) (d dra
 		return d, err
 	}
 	d.known = versionOf(d.before)
-	if known := w.known(in.Version, p); known != "" && known != d.known {
-		return d, compare(known, d.known)
-	}
 	d.after, d.replaced, err = replacement{in.Old, in.New, in.ReplaceAll}.inFile(d.before)
-	return d, err
+	seen := w.known(in.Version, p)
+	if seen == "" || seen == d.known {
+		return d, err
+	}
+	// The edit makes its version the known one. Only in a protected file does something else keep
+	// a later write from destroying the changes that the model has not seen.
+	matchesOnce := err == nil && d.replaced == 1
+	if !matchesOnce || in.Version != "" || !w.isProtected(p.Rel) {
+		return d, compare(seen, d.known)
+	}
+	d.unseen = true
+	return d, nil
 }
 
 // A replacement is an edit without its file.

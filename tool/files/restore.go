@@ -84,7 +84,7 @@ func (w *workspace) restoreWrite(call tool.Call, result tool.Result) {
 	var in struct{ Version string }
 	if call.Name == "write" {
 		w.received.addWritten(p.Key, v.Version, v.Created)
-	} else if err := json.Unmarshal([]byte(call.Arguments), &in); err == nil {
+	} else if err := json.Unmarshal([]byte(call.Arguments), &in); err == nil && !v.Unseen {
 		w.received.edit(p.Key, w.known(in.Version, p), v.Version)
 	}
 	w.seen.Store(p.Key, v.Version)

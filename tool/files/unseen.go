@@ -19,8 +19,11 @@ import (
 //
 // A read in the same message does not count, because the model has not yet got its result. Neither
 // does cat in a shell, or naming the version. A program's read counts for the calls that the
-// program makes afterwards, and for later messages, unless [ConfirmSeen] objects. Edits need no
-// read, since they keep the rest.
+// program makes afterwards, and for later messages, unless [ConfirmSeen] objects.
+//
+// An edit needs no read, since it keeps the rest. It also succeeds in a file that has changed
+// since it was read, for example by a formatter, if its text matches exactly once and it names no
+// version.
 //
 // Changes are recognized by the times of files. So one can be missed if a file server's clock is
 // behind, if a whole directory of older files is moved into place, or on Windows a single one.
@@ -36,7 +39,8 @@ func ConfirmSeen(confirm func(call *tool.Invocation, text string) error) Option 
 }
 
 var errUnseen = errors.New("it has changed during this session, and you have not seen all of it as it is now: " +
-	"read it with the read tool, and look at the result before you replace or remove it")
+	"read it with the read tool, and look at the result before you replace or remove it; " +
+	"or if a command has generated it, remove it with a command")
 
 // isProtected reports whether there is text at a path that has changed since the session began.
 func (w *workspace) isProtected(rel string) bool {

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -153,4 +154,55 @@ func TestALongLineIsSeenOnlyWithItsRest(t *testing.T) {
 			assert.Equal(t, tt.seen, !w.do("remove", "path", "a").IsError, "%s, resumes %t", name, resumes)
 		}
 	}
+}
+
+func TestAProtectedEditReliesOnItsText(t *testing.T) {
+	const changed = "one\nmine mine\n"
+	edit := func(args ...any) tool.Call { return call("edit", append(args, "path", "a", "new", "1")...) }
+	read := call("read", "path", "a")
+	for name, tt := range map[string]struct {
+		earlier, edit tool.Call
+		succeeds      bool
+	}{
+		"after a read":    {read, edit("old", "one"), true},
+		"after a write":   {call("write", "path", "a", "content", "one\n"), edit("old", "one"), true},
+		"after a removal": {call("remove", "path", "a"), edit("old", "one"), true},
+		"no match":        {read, edit("old", "two"), false},
+		"two matches":     {read, edit("old", "mine", "replace_all", true), false},
+		"with a version":  {read, edit("old", "one", "version", versionOf([]byte("one\n"))), false},
+	} {
+		for _, resumes := range []bool{false, true} {
+			w := newWorld(t, "a = one\n")
+			w.protect()
+			calls := []tool.Call{read, tt.earlier, tt.edit}
+			results := slices.Concat(w.run(calls[:1]), w.run(calls[1:2]))
+			require.False(t, results[1].IsError, name)
+			fill(t, w.dir, "a = "+changed)
+			results = append(results, w.run(calls[2:])...)
+			require.Equal(t, tt.succeeds, !results[2].IsError, "%s: %s", name, results[2].Text())
+			if !tt.succeeds {
+				assert.Contains(t, results[2].Text(), "has changed since it was read", name)
+				assert.Equal(t, changed, w.text("a"), name)
+				continue
+			}
+			if resumes {
+				ws := w.protect()
+				for i, result := range results {
+					ws.Restore(calls[i], result)
+				}
+			}
+			ok[writeValue](w, "edit", "path", "a", "old", "1", "new", "2")
+			assert.Contains(t, w.fails("write", "path", "a", "content", "x"), "not seen", name)
+			assert.Contains(t, w.fails("remove", "path", "a"), "remove it with a command", name)
+			assert.Equal(t, "2\nmine mine\n", w.text("a"), name)
+		}
+	}
+}
+
+func TestAnEditNeedsItsVersionIfTheTimeHidesAChange(t *testing.T) {
+	w := newWorld(t, "a = one")
+	w.restart().ProtectUnseen(time.Now().Add(time.Hour))
+	w.do("read", "path", "a")
+	fill(t, w.dir, "a = one, mine")
+	assert.Contains(t, w.fails("edit", "path", "a", "old", "one", "new", "1"), "has changed since it was read")
 }

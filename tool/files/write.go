@@ -31,6 +31,7 @@ type writeValue struct {
 	Version  string `json:"version"`
 	Created  bool   `json:"created,omitempty"`
 	Replaced int    `json:"replaced,omitempty"` // how often edit has found the text
+	Unseen   bool   `json:"unseen,omitempty"`   // edit has kept changes that were made since the last read
 
 	Notes []string `json:"notes,omitempty"` // what was converted or lost
 }
@@ -43,6 +44,9 @@ func (v writeValue) text() string {
 	case v.Replaced > 0:
 		done = count(v.Replaced, "replacement")
 	}
+	if v.Unseen {
+		done += " in a file that has changed since it was read"
+	}
 	return fmt.Sprintf("%s: %s, %s, version %s", printable(v.Path), done, count(v.Size, "byte"), v.Version) + remarks(v.Notes)
 }
 
@@ -51,6 +55,7 @@ type draft struct {
 	known         string // the version that the file must have; empty: any
 	before, after []byte
 	replaced      int
+	unseen        bool // before is not the version that the model has seen
 	notes         []string
 }
 
@@ -157,7 +162,7 @@ func (w *workspace) replace(ctx context.Context, p keys.Path, d draft) (v writeV
 	if err != nil {
 		return v, err
 	}
-	v = writeValue{Path: rel, Size: len(d.after), Version: versionOf(d.after), Replaced: d.replaced, Notes: d.notes}
+	v = writeValue{Path: rel, Size: len(d.after), Version: versionOf(d.after), Replaced: d.replaced, Unseen: d.unseen, Notes: d.notes}
 	perm := fs.FileMode(0o600) // until it has the permissions of the old file, nobody else may open it
 	if old == nil {
 		v.Created, perm = true, 0o666

@@ -12,13 +12,15 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
+const ifGenerated = "; or if a command has generated it, remove it with a command"
+
 var (
 	errNotReturned = errors.New("it has changed during this session, and you have not seen " +
 		"all of it as it is now: use edit, or let a program read and return its text, " +
-		"and look at that before you replace or remove it")
+		"and look at that before you replace or remove it" + ifGenerated)
 	errNotInContext = errors.New("it has changed during this session, and some of its present text " +
 		"is not in the conversation: use edit, or read what you have not seen, " +
-		"in smaller parts if the context is full, before you replace or remove it")
+		"in smaller parts if the context is full, before you replace or remove it" + ifGenerated)
 )
 
 // confirmSeen decides whether a call may destroy the text of a file. That it has been read is not
