@@ -7,6 +7,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"runtime"
+
+	"mvdan.cc/sh/v3/syntax"
 
 	"github.com/keywave-go/keywave/harness/internal/agent"
 	"github.com/keywave-go/keywave/harness/session"
@@ -70,15 +73,11 @@ func (c *agentCommand) Run(ctx context.Context, out output) error {
 
 // openLog opens the log that the flags name, or else a new one, and tells the host how to continue.
 func (c *agentCommand) openLog(dir string, host *agent.Host) (*session.Log, error) {
-	const again = "run the command again with %s and without a task"
 	switch {
 	case c.NoLog:
 		return session.OpenMemory(), nil
-	case c.Continue:
-		host.Again = fmt.Sprintf(again, "--continue")
-		return session.Open(c.Log)
 	case c.Log != "":
-		host.Again = fmt.Sprintf(again, "--log "+c.Log)
+		host.Again = c.again()
 		return session.Open(c.Log)
 	}
 	log, path, err := newLog(dir)
@@ -86,6 +85,29 @@ func (c *agentCommand) openLog(dir string, host *agent.Host) (*session.Log, erro
 		agent.WarnOfState("the session is not saved", err)
 		return session.OpenMemory(), nil
 	}
-	c.Log, host.Again = path, fmt.Sprintf(again, "--continue")
+	c.Log = path
+	host.Again = c.again()
 	return log, nil
+}
+
+// again says how to continue the session. It names the log, because another agent can have the
+// last session of the directory by then.
+func (c *agentCommand) again() string {
+	flag := "--log " + asArgument(c.Log)
+	if c.Continue {
+		flag += " in place of --continue,"
+	}
+	return "run the command again with " + flag + " and without a task"
+}
+
+// asArgument returns a path as a person has to type it.
+func asArgument(path string) string {
+	if runtime.GOOS == "windows" {
+		return `"` + path + `"` // for cmd, PowerShell and bash
+	}
+	quoted, err := syntax.Quote(path, syntax.LangBash)
+	if err != nil {
+		return path
+	}
+	return quoted
 }

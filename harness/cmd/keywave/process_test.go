@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -179,4 +180,32 @@ func TestDamageIsShown(t *testing.T) {
 	assert.Regexp(t, "(?s)First.*is damaged", string(out))
 	assert.Contains(t, outputOf(t, inDir(t, dir, "log", "end")), "is damaged")
 	assert.Contains(t, outputOf(t, agentIn(t, dir, url, "--log", "end", "--moved", "Go on.")), "is damaged")
+}
+
+func TestAdviceContinuesTheAgentsOwnSession(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(dirWith(t, map[string]string{"my project/a": ""}), "my project")
+	list := []tool.Call{{Name: "list", Arguments: `{}`}}
+	advice := regexp.MustCompile(`again with --log ['"](.+)['"] (in place of --continue, )?and without a task`)
+	log := ""
+	for _, arg := range []string{"The first task.", "--continue"} {
+		out, _ := agentIn(t, dir, serveModel(t, list, list), "--max-steps=1", arg).CombinedOutput()
+		found := advice.FindStringSubmatch(string(out))
+		require.NotNil(t, found, "%s", out)
+		assert.Equal(t, arg == "--continue", found[2] != "")
+		log = found[1]
+	}
+	outputOf(t, agentIn(t, dir, serveModel(t), "The second task."))
+	assert.Regexp(t, "(?s)Continues the session.*The first task.*Done", outputOf(t, agentIn(t, dir, serveModel(t), "--log", log)))
+}
+
+func TestAgentEditsAfterItsOwnFormatter(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	url := serveModel(t,
+		[]tool.Call{{Name: "write", Arguments: `{"path":"a","content":"x  y\nold\n"}`}},
+		[]tool.Call{{Name: "shell", Arguments: `{"command":"printf 'x y\\nold\\n' >a"}`}},
+		[]tool.Call{{Name: "edit", Arguments: `{"path":"a","old":"old","new":"new"}`}})
+	outputOf(t, agentIn(t, dir, url, "--yes", "Work."))
+	assert.Equal(t, "x y\nnew\n", contentOf(t, dir, "a"))
 }

@@ -102,7 +102,7 @@ func (h *Host) converse(ctx context.Context, agent *harness.Agent, log *session.
 	for ; ; h.task = nil {
 		if err := h.nextTask(ctx, log); err == io.EOF {
 			if h.Again != "" && !Empty(log) {
-				h.Screen.Note("To go on later, " + h.Again + ".")
+				h.Screen.Note("To go on later, " + h.Again + ". Add --chat for a conversation.")
 			}
 			return nil
 		} else if err != nil {
