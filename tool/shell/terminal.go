@@ -29,7 +29,8 @@ const (
 func newTerminal() *terminal { return &terminal{rows: [][]byte{nil}} }
 
 func (t *terminal) write(p []byte) {
-	for _, b := range p {
+	for len(p) > 0 {
+		b, used := p[0], 1
 		switch {
 		case b == '\n':
 			t.sequence = nil // so a stray escape hides one line at most
@@ -41,14 +42,26 @@ func (t *terminal) write(p []byte) {
 		case b == '\b':
 			t.moveLeft(1)
 		default:
-			t.print(b)
+			used = plainPrefix(p)
+			t.print(p[:used])
 		}
+		p = p[used:]
 	}
 }
 
-func (t *terminal) print(b byte) {
-	t.rows[t.row] = append(t.rows[t.row][:t.column], b)
-	t.column++
+// plainPrefix returns how many bytes at the start of p are only printed.
+func plainPrefix(p []byte) int {
+	for i, b := range p {
+		if b == '\n' || b == '\r' || b == '\b' || b == escape {
+			return i
+		}
+	}
+	return len(p)
+}
+
+func (t *terminal) print(text []byte) {
+	t.rows[t.row] = append(t.rows[t.row][:t.column], text...)
+	t.column += len(text)
 	if t.column > maxRow {
 		t.scroll(t.row)
 		t.scrolled.Write(t.rows[0])
