@@ -45,9 +45,9 @@ const maxCalls = 100_000
 // content filter. A limit of tokens is no error. A call that the host must answer and that is no
 // function, such as an apply_patch_call, is an error. Calls that the provider runs are left out.
 //
-// No calls do not always mean that the model has answered. If an Anthropic message ends with
-// "pause_turn" or "compaction", the provider has only paused the turn: add the message to the
-// conversation, and send the request again.
+// A response without calls is not the answer if the provider has only paused the turn, so check its
+// reason before you end a loop. After Anthropic's "pause_turn" or "compaction", add the message to
+// the conversation and ask again. After Gemini's "CONTINUATION", ask again with its token.
 func ParseCalls(response []byte) ([]Call, error) {
 	p := parser{calls: []Call{}}
 	if err := p.response(bytes.TrimPrefix(response, []byte("\uFEFF"))); err != nil {

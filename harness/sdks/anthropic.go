@@ -22,6 +22,9 @@ func AskAnthropicModel(ctx context.Context, client anthropic.Client, tools tool.
 			return "", err
 		}
 		request.Messages = append(request.Messages, message.ToParam())
+		if message.StopReason == anthropic.StopReasonPauseTurn {
+			continue // not the answer yet: Anthropic goes on when it gets the message back
+		}
 		calls, err := tool.ParseCalls([]byte(message.RawJSON()))
 		if err != nil {
 			return "", err
@@ -54,6 +57,9 @@ func plainAnthropic(ctx context.Context, client anthropic.Client, tools []functi
 			return "", err
 		}
 		request.Messages = append(request.Messages, message.ToParam())
+		if message.StopReason == anthropic.StopReasonPauseTurn {
+			continue // not the answer yet: Anthropic goes on when it gets the message back
+		}
 		var results []anthropic.ContentBlockParamUnion
 		for _, block := range message.Content {
 			if block.Type == "tool_use" {

@@ -21,6 +21,10 @@ func StreamAnthropic(ctx context.Context, client anthropic.Client, tools tool.To
 		if err != nil {
 			return "", err
 		}
+		request.Messages = append(request.Messages, message.ToParam())
+		if message.StopReason == anthropic.StopReasonPauseTurn {
+			continue // not the answer yet: Anthropic goes on when it gets the message back
+		}
 		calls, err := tool.ParseCalls([]byte(message.RawJSON()))
 		if err != nil {
 			return "", err
@@ -30,7 +34,7 @@ func StreamAnthropic(ctx context.Context, client anthropic.Client, tools tool.To
 		}
 		done, _ := tool.Run(ctx, tools, calls) // after a cancel, the next request returns the error
 		results := anthropic.NewUserMessage(anthropicResults(calls, done)...)
-		request.Messages = append(request.Messages, message.ToParam(), results)
+		request.Messages = append(request.Messages, results)
 	}
 }
 

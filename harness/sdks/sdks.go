@@ -9,6 +9,11 @@
 //
 // All loops with keywave send the images and notes of results to the model.
 //
+// A response without calls is not the answer if the provider has only paused the turn. The loops
+// for Anthropic then send the message back. Google's SDK continues such a response by itself.
+//
+// anthropic_runner.go keeps the calls of the tool runner in Anthropic's SDK in order.
+//
 // It is a module of its own, because the SDKs take minutes to compile. Copy the loop that you need.
 package sdks
 

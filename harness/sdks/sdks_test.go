@@ -181,3 +181,20 @@ func TestAtMostTenLinesDiffer(t *testing.T) {
 		t.Log(file, differ)
 	}
 }
+
+// The SDK has fields for only some keywords of a schema.
+func TestClaudeGetsTheDefinitionsOfASchema(t *testing.T) {
+	type filter struct{ All []filter }
+	search, err := tool.New(tool.Spec[struct{ Where filter }, string]{
+		Name: "search",
+		Run:  func(context.Context, struct{ Where filter }) (string, error) { return "", nil },
+	})
+	require.NoError(t, err)
+	tools, err := tool.NewSet(search)
+	require.NoError(t, err)
+	request, err := anthropicRequest(tools, "m", "Go.")
+	require.NoError(t, err)
+	sent, err := json.Marshal(request.Tools[0].OfTool.InputSchema)
+	require.NoError(t, err)
+	assert.JSONEq(t, string(search.Parameters), string(sent))
+}

@@ -1,0 +1,116 @@
+package sdks
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/anthropics/anthropic-sdk-go"
+	anthropicoption "github.com/anthropics/anthropic-sdk-go/option"
+	"github.com/anthropics/anthropic-sdk-go/toolrunner"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/tool/adapter"
+	"github.com/keywave-go/keywave/tool/rules"
+)
+
+const claudeAnswers = `{"role":"assistant","stop_reason":"end_turn","content":[{"type":"text","text":"Done."}]}`
+
+func anthropicClient(url string) anthropic.Client {
+	return anthropic.NewClient(anthropicoption.WithBaseURL(url), anthropicoption.WithAPIKey("key"))
+}
+
+func claudeCalls(blocks ...string) string {
+	return `{"role":"assistant","stop_reason":"tool_use","content":[` + strings.Join(blocks, ",") + `]}`
+}
+
+// appends returns a call whose input the runner sorts, escapes and rounds.
+func appends(list, text string) string {
+	const input = `{"text": %[1]q, "list": %[2]q, "note": "<é>", "ticket": 9007199254740993}`
+	return fmt.Sprintf(`{"type":"tool_use","id":%[1]q,"name":"append","input":`+input+`}`, text, list)
+}
+
+// appender returns a tool that reads a list, pauses, and writes it. It takes no lock meanwhile.
+func appender(lists *sync.Map, pause func()) []anthropic.BetaTool {
+	type input struct{ List, Text string }
+	run := func(_ context.Context, in input) (anthropic.BetaToolResultBlockParamContentUnion, error) {
+		before, _ := lists.LoadOrStore(in.List, "")
+		pause()
+		after := before.(string) + in.Text
+		lists.Store(in.List, after)
+		return anthropic.BetaToolResultBlockParamContentUnion{OfText: &anthropic.BetaTextBlockParam{Text: after}}, nil
+	}
+	return []anthropic.BetaTool{toolrunner.NewBetaTool("append", "", anthropic.BetaToolInputSchemaParam{}, run)}
+}
+
+// meeting returns a pause that ends when two calls are in it.
+func meeting(t *testing.T) func() {
+	var arrived sync.WaitGroup
+	arrived.Add(2)
+	return func() {
+		arrived.Done()
+		timeout := time.AfterFunc(time.Minute, func() { panic(t.Name() + ": the calls do not overlap") })
+		defer timeout.Stop()
+		arrived.Wait()
+	}
+}
+
+// resultsIn returns the texts of the results at the end of a request.
+func resultsIn(t *testing.T, request string) (texts []string) {
+	var body struct {
+		Messages []struct {
+			Content []struct{ Content []struct{ Text string } }
+		}
+	}
+	require.NoError(t, json.Unmarshal([]byte(request), &body))
+	for _, result := range body.Messages[len(body.Messages)-1].Content {
+		texts = append(texts, result.Content[0].Text)
+	}
+	return texts
+}
+
+func TestToolRunner(t *testing.T) {
+	guard, err := adapter.New(adapter.Config{Rules: rules.Rules{"append": rules.WritesKey("list", "list")}})
+	require.NoError(t, err)
+	var params anthropic.BetaToolRunnerParams
+	params.Model, params.MaxTokens = "m", 100
+	guarded := func(t *testing.T, pause func(), responses ...string) (requests []string) {
+		url, sent := serve(t, append(responses, claudeAnswers)...)
+		answer, err := runAnthropicTools(t.Context(), anthropicClient(url), guard, appender(new(sync.Map), pause), params)
+		require.NoError(t, err)
+		assert.Equal(t, "Done.", answer.Content[0].Text)
+		return *sent
+	}
+
+	t.Run("control loses a line", func(t *testing.T) {
+		var lists sync.Map
+		url, _ := serve(t, claudeCalls(appends("a", "1"), appends("a", "2")), claudeAnswers)
+		client := anthropicClient(url)
+		_, err := client.Beta.Messages.NewToolRunner(appender(&lists, meeting(t)), params).RunToCompletion(t.Context())
+		require.NoError(t, err)
+		list, _ := lists.Load("a")
+		assert.Contains(t, []string{"1", "2"}, list)
+	})
+	t.Run("independent calls overlap", func(t *testing.T) {
+		requests := guarded(t, meeting(t), claudeCalls(appends("a", "1"), appends("b", "2")))
+		assert.Equal(t, []string{"1", "2"}, resultsIn(t, requests[1]))
+	})
+	t.Run("conflicting calls keep their order", func(t *testing.T) {
+		const unknown = `{"type":"tool_use","id":"x","name":"missing","input":{}}`
+		for range 20 {
+			requests := guarded(t, func() {},
+				claudeCalls(appends("a", "1"), unknown, appends("a", "2"), appends("a", "3")),
+				claudeCalls(appends("a", "dropped"), `{"type":"fallback"}`, appends("a", "4"), appends("a", "5")))
+			require.Equal(t, []string{"1", "Error: Tool 'missing' not found", "12", "123"}, resultsIn(t, requests[1]))
+			require.Equal(t, []string{"1234", "12345"}, resultsIn(t, requests[2]))
+		}
+	})
+	t.Run("a paused turn goes on", func(t *testing.T) {
+		assert.Len(t, guarded(t, func() {}, claudePauses), 2)
+	})
+}
