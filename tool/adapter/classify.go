@@ -19,11 +19,12 @@ type Func func(arguments json.RawMessage) (plan.Call, error)
 
 // A ContextFunc is a [Func] that gets the context of the call and may be slow, for example because
 // it asks a database who owns an order. It must be safe for concurrent use. If it returns an error
-// or panics when it is the call's turn, the call is not run.
+// or panics when it is the call's turn, the call is not run, and the model reads the error.
 //
 // It is called when the framework starts the call, after an earlier call of the message has written
 // something that this one claims or has run a sub-agent, and once more when the call has its claims.
 // So it must also claim what it has looked at. Later calls of the message wait for its first answer.
+// Other sessions wait only for its last one, and only if their calls conflict.
 type ContextFunc func(ctx context.Context, arguments json.RawMessage) (plan.Call, error)
 
 // Typed returns a [Func] that decodes the arguments for f. A call whose arguments cannot be decoded

@@ -30,7 +30,8 @@ import (
 )
 
 // A Config declares what tools use. A tool that it does not declare runs alone. A call whose
-// arguments do not fit its rule claims the most that the rule can mean, such as all files.
+// arguments do not fit its rule claims the most that the rule can mean, such as all files or all
+// tasks.
 type Config struct {
 	Rules rules.Rules
 
@@ -52,10 +53,23 @@ type Config struct {
 
 	Limits []Limit
 
-	// RefuseBadCalls makes a call of an unknown tool, or with invalid arguments, fail instead of
-	// waiting for another session or a Limit. Set it in a service, unless such calls can succeed,
-	// for example because middleware behind the guard repairs them. Without it, they let other
-	// sessions go first, as described at [exec.Place.EnterYielding].
+	// RefuseBadCalls makes a bad call fail at once instead of waiting for another session or a
+	// Limit. These calls are bad:
+	//
+	//   - a call of an unknown tool, unless that exact name is declared;
+	//   - a call whose arguments [Typed] cannot decode;
+	//   - a call whose arguments violate the tool's schema. If the framework does not check arguments
+	//     itself, this applies only to calls that do not fit their declaration or would run alone.
+	//
+	// If nothing is in its way, a bad call always goes on, and the framework or tool answers it.
+	// With a remote domain such as PostgreSQL, that check takes a moment, and can delay others.
+	//
+	// Set it in a service, unless bad calls can succeed: if middleware behind the guard repairs
+	// arguments or serves unlisted tools, or if a tool accepts more than its schema says.
+	//
+	// Without it, a bad call lets other sessions go first, so that one mistyped call cannot stall
+	// them: see [exec.Place.EnterYielding]. On a guard that is never idle, it can wait about 40
+	// times as long as the slowest call takes.
 	RefuseBadCalls bool
 
 	// Observer follows each call. Package tool/kwotel has one for OpenTelemetry.
@@ -79,7 +93,14 @@ type Limit struct {
 // resources. It is safe for concurrent use, and needs no Close.
 //
 // The exception is an agent and an MCP server that this agent calls. Give each a Guard of its own.
-// Otherwise the server waits for the claims that the agent holds for the same call.
+// Otherwise the server waits for the claims that the agent holds for the same call. The Guard fails
+// the server's call after 10 seconds if an agent has started an equal call up to 2 seconds earlier,
+// and still runs it; a prefix in the agent's name for the tool does not count. This is a guess: a
+// call that was changed or delayed on its way hangs, and another client's equal call can fail.
+//
+// A sub-agent with separate resources can also have its own Guard, and its calls then wait only
+// there. If that Guard is shared with other processes through [exec.In], the tool that runs the
+// sub-agent needs MakesCalls.
 type Guard struct {
 	config Config
 	name   string // tells its orders from those of other processes

@@ -28,8 +28,9 @@ var errPanic = errors.New("the tool panicked")
 //
 // A call takes the first expected place that has its id, name and arguments. An id that no other
 // call has is enough, because a framework may repair arguments. Name and arguments are enough if
-// one side has no id. Calls that are equal in all three can therefore get each other's results.
-// Arguments are compared as JSON values, with all digits of their numbers.
+// one side has no id. Calls that are equal in all three can therefore get each other's results,
+// but their effects are in order. Arguments are compared as JSON values, with all digits of their
+// numbers.
 //
 // A call without a place, such as a retry, is kept apart from conflicting calls but has no order.
 type Order struct {
@@ -65,9 +66,10 @@ func (g *Guard) newOrder(overrides ...exec.Option) *Order {
 }
 
 // Expect gives calls the next places. Each must later run or be skipped. Otherwise, calls that
-// conflict with it fail with [exec.ErrAbsent], after 10 seconds or the time of [exec.Patience].
-// If it comes after such a call has passed it, it fails with [exec.ErrOvertaken]. A call whose
-// claims need its context conflicts with all later calls until it comes.
+// conflict with it fail with [exec.ErrAbsent], after 10 seconds in which no call of the Order runs,
+// or the time of [exec.Patience]. If it comes after such a call has passed it, it fails with
+// [exec.ErrOvertaken] instead of overwriting newer data. A call whose claims need its context, for
+// a [ContextFunc] or a path with RootContext, conflicts with all later calls until it comes.
 func (o *Order) Expect(calls ...Call) {
 	for _, c := range calls {
 		p := o.reserve(c)
