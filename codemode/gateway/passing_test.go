@@ -175,19 +175,3 @@ func TestStartSaysWhatIsLost(t *testing.T) {
 	assert.Regexp(t, `server "web": tools without a rule run alone \(1\).*"trustHints": true.*"isolated": true`, all)
 	assert.Regexp(t, `server "notes": tools without a rule run alone \(2\). If`, all)
 }
-
-func TestAWaitInAProgramNamesTheEarlierTool(t *testing.T) {
-	s := newSite(t)
-	s.config.Allow = []string{"notes__add"}
-	const request = `{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"run_code",` +
-		`"_meta":{"progressToken":1},"arguments":{"description":"a test","code":%q}}}`
-	c := s.raw()
-	c.send(request, `await Promise.all([tools.notes__add({file: "a"}), tools.notes__read({file: "a"})])`)
-	var all string
-	for !strings.Contains(all, `"result"`) {
-		line, err := c.lines.ReadString('\n')
-		require.NoError(t, err)
-		all += line
-	}
-	assert.Contains(t, all, "notes__read: waits for call 1 (write notes/a): notes__add")
-}

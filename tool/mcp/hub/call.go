@@ -6,7 +6,6 @@ import (
 	"errors"
 	"path"
 	"strings"
-	"sync"
 
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
@@ -23,7 +22,6 @@ type call struct {
 	revision string // of the protocol, as the client uses it
 	caller   exec.Caller
 	progress progress
-	inner    sync.Map // the names of the tools that a program has called, by the index of the call
 }
 
 // run runs a call of the client when its turn has come.
@@ -104,25 +102,13 @@ func (c *call) runIn(ctx context.Context, tools tool.Tools) (sdk.Result, error) 
 
 // observe implements [tool.Pipeline.Observe].
 func (c *call) observe(_ context.Context, e tool.Event) error {
-	if e.Call.Parent != nil {
-		c.inner.Store(e.Call.Index, e.Call.Call.Name)
-	}
 	switch e.Stage {
 	case tool.Waiting:
-		c.tellWait(e.Call.Call.Name, "waits for "+c.describe(e.Wait))
+		c.tellWait(e.Call.Call.Name, "waits for "+e.Wait.String())
 	case tool.Progressed:
 		c.progress.say(e.Call.Call.Name + ": " + e.Text)
 	}
 	return nil
-}
-
-// describe says what a call of a program waits for.
-func (c *call) describe(w exec.Wait) string {
-	name, known := c.inner.Load(w.Call.Call)
-	if !known {
-		return order.Describe(w, "")
-	}
-	return order.Describe(w, name.(string))
 }
 
 // tellWait tells the client what a call of the named tool waits for.

@@ -50,7 +50,7 @@ func (t *Ticket) tellWait(subject string, tell func(text string)) {
 		wait.Block, waits = lease.Blocked()
 	}
 	if waits {
-		tell(subject + "waits for " + Describe(wait, earlierTool))
+		tell(subject + "waits for " + describe(wait, earlierTool))
 	}
 }
 
@@ -67,10 +67,10 @@ func (t *Ticket) earlierTool() string {
 	return earlier.call.Tool
 }
 
-// Describe says what a call waits for. For an earlier call of the same client it adds earlierTool,
+// describe says what a call waits for. For an earlier call of the same client it adds earlierTool,
 // because clients do not number their calls. It leaves out the key of a server, which is a hash and
 // tells a person nothing.
-func Describe(w exec.Wait, earlierTool string) string {
+func describe(w exec.Wait, earlierTool string) string {
 	if claims.IsWholeServer(w.Block.Mine) || claims.IsWholeServer(w.Block.Other) {
 		w.Block.Mine, w.Block.Other = plan.Claim{}, plan.Claim{}
 	}
