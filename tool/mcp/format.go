@@ -14,6 +14,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/tailscale/hujson"
 
+	"github.com/keywave-go/keywave/tool/internal/shape"
 	"github.com/keywave-go/keywave/tool/text"
 )
 
@@ -79,12 +80,9 @@ func readObject(file string) (o object, err error) {
 		return nil, unreadable
 	}
 	if strings.EqualFold(filepath.Ext(file), ".toml") || tomlTable.Match(data) {
-		var tables map[string]any
-		if err = toml.Unmarshal(data, &tables); err == nil {
-			data, err = json.Marshal(tables)
-		}
+		data, err = fromTOML(data)
 	} else {
-		data, err = hujson.Standardize(append(data, '\n')) // it wants a line end after a comment
+		data, err = withoutComments(data)
 	}
 	if err == nil {
 		err = json.Unmarshal(data, &o)
@@ -93,6 +91,26 @@ func readObject(file string) (o object, err error) {
 		return nil, cmp.Or(unreadable, fmt.Errorf("%s: %s", file, strings.TrimPrefix(err.Error(), "hujson: ")))
 	}
 	return o, nil
+}
+
+// fromTOML converts TOML to JSON.
+func fromTOML(data []byte) ([]byte, error) {
+	if err := shape.CheckTOML(data); err != nil {
+		return nil, err
+	}
+	var tables map[string]any
+	if err := toml.Unmarshal(data, &tables); err != nil {
+		return nil, err
+	}
+	return json.Marshal(tables)
+}
+
+// withoutComments converts JSON with comments to JSON.
+func withoutComments(data []byte) ([]byte, error) {
+	if err := shape.CheckJSON(data); err != nil {
+		return nil, err
+	}
+	return hujson.Standardize(append(data, '\n')) // it wants a line end after a comment
 }
 
 // findEntries finds the servers, and the dialect from where they stand.

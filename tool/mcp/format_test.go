@@ -1,6 +1,7 @@
 package mcp_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -185,5 +186,32 @@ func TestEnvFileKeepsBackslashes(t *testing.T) {
 		servers, _, err := mcp.ReadConfigIn(project(t, "mcp.json", config, ".env", env))
 		require.NoError(t, err, written)
 		assert.Equal(t, map[string]string{"A": want, "B": "next"}, servers[0].Env, written)
+	}
+}
+
+func TestConfigsThatAreTooDeepOrTooWide(t *testing.T) {
+	const deep, inJSON = "nested more than 100 levels", `{"a": {"command": "x"}, "$schema": %s}`
+	const inTOML = "b = %s\n[mcp_servers.a]\ncommand = 'x'"
+	brackets := strings.Repeat("[", 101)
+	nested := brackets + strings.Repeat("]", 101)
+	for _, tt := range []struct{ format, value, want string }{
+		{inJSON, nested, deep},
+		{inJSON, `/* " */ ` + nested, deep},
+		{inJSON, "[" + strings.Repeat("0,", 500_000) + "]", "more than 500000 values"},
+		{inJSON, `"\"` + brackets + `" /* ` + brackets + " */ // " + brackets + "\n", ""},
+		{inJSON, "[" + strings.Repeat("1.5, {}, ", 200) + "]", ""},
+		{inTOML, nested, deep},
+		{inTOML, `['\', """a"""", ` + nested + "]", deep},
+		{inTOML, "1\n" + strings.Repeat("c.", 101) + "c = 1", deep},
+		{inTOML, "[" + strings.Repeat("0,", 50_000) + "]", "more than 50000 values"},
+		{inTOML, `'''it's ` + brackets + `''' # ` + brackets, ""},
+		{inTOML, `"""a "` + brackets + `"""`, ""},
+	} {
+		_, _, err := mcp.ReadConfigIn(project(t, "config", fmt.Sprintf(tt.format, tt.value)))
+		if tt.want == "" {
+			assert.NoError(t, err, tt.value)
+		} else {
+			assert.ErrorContains(t, err, tt.want, "%.80s", tt.value)
+		}
 	}
 }

@@ -142,9 +142,9 @@ type Class struct {
 	OnlyReads bool // as for a Tool, but also for a dry run
 }
 
-// maxRuleValues bounds the JSON values in the arguments of a call whose rule is applied. With more,
-// the call is treated like one whose arguments do not fit its rule.
-const maxRuleValues = 100_000
+// maxRuleValues bounds the JSON values in the arguments that a rule gets, because it decodes them
+// and can make a claim of each. A larger call is treated like one that does not fit its rule.
+const maxRuleValues = 10_000
 
 // Classify returns what a call claims.
 func (t Tool) Classify(arguments []byte) Class {
@@ -152,7 +152,6 @@ func (t Tool) Classify(arguments []byte) Class {
 	if t.Rule.Immediate {
 		return Class{Call: plan.Free(), Declared: true}
 	}
-	// Rules decode the arguments, which takes many times their size.
 	if t.Source != NoRule && !link.HasMoreValues(arguments, maxRuleValues) {
 		declared, err := t.rules().Classify(t.name, &s.dirs)(arguments)
 		if err == nil && !declared.Exclusive() {

@@ -120,7 +120,7 @@ func (r Reader) check(line frame) (Packet, bool) {
 // reject handles a bad line, and returns its replacement if it has one.
 func (r Reader) reject(line frame, bad badLine) (Packet, bool) {
 	problem := "is no JSON-RPC message"
-	if line.tooLarge() {
+	if bad.beyondLimit {
 		problem = bad.problem
 	}
 	r.Warn(fmt.Sprintf("a line of the %s %s: %.200q", r.Peer, problem, bytes.TrimSpace(line.data)))

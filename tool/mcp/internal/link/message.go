@@ -64,8 +64,11 @@ func IDKey(id jsontext.Value) string {
 	return string(Canonical(id))
 }
 
-// Canonical returns one spelling of a JSON value.
+// Canonical returns one spelling of a JSON value. One with more than [maxValues] stays as it is.
 func Canonical(value jsontext.Value) jsontext.Value {
+	if tooManyValues(value) {
+		return value
+	}
 	value = value.Clone()
 	_ = value.Canonicalize(lenient, jsontext.CanonicalizeRawInts(false))
 	return value
@@ -102,8 +105,9 @@ func (t Tool) ReadOnlyHint() bool { return Member[bool](t.Annotations, "readOnly
 var lenient = json.JoinOptions(jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 
 // Member returns the value at a path in a JSON object, or the zero T if there is none of that type.
+// A value with more than [maxValues] in it counts as missing.
 func Member[T any](object []byte, path ...string) (value T) {
-	if raw := Raw(object, path...); raw != nil {
+	if raw := Raw(object, path...); raw != nil && !tooManyValues(raw) {
 		_ = json.Unmarshal(raw, &value, lenient)
 	}
 	return value

@@ -83,31 +83,57 @@ func parseObject(object []byte) (m Message, err error) {
 	return m, err
 }
 
-var stringOrNaN = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|NaN|-?Infinity`)
-
 // withoutNaN replaces the numbers that Python writes and reads although JSON does not have them.
 func withoutNaN(object []byte) []byte {
-	return replaceNaN(object, func([]byte) []byte { return []byte("null") })
+	null := []byte("null")
+	return replaceNaN(object, func([]byte) []byte { return null })
 }
 
 func replaceNaN(object []byte, replacement func(number []byte) []byte) []byte {
 	if !bytes.Contains(object, []byte("NaN")) && !bytes.Contains(object, []byte("Infinity")) {
 		return object
 	}
-	return stringOrNaN.ReplaceAllFunc(object, func(match []byte) []byte {
-		if match[0] == '"' {
-			return match
+	replaced := bytes.NewBuffer(make([]byte, 0, len(object)))
+	for len(object) > 0 {
+		length, isNaN := firstToken(object)
+		token := object[:length]
+		if isNaN {
+			token = replacement(token)
 		}
-		return replacement(match)
-	})
+		replaced.Write(token)
+		object = object[length:]
+	}
+	return replaced.Bytes()
+}
+
+// firstToken returns the length of the string, NaN or Infinity at the start of data, or else 1. A
+// regular expression would take a minute for the largest message.
+func firstToken(data []byte) (length int, isNaN bool) {
+	for _, number := range []string{"NaN", "Infinity", "-Infinity"} {
+		if bytes.HasPrefix(data, []byte(number)) {
+			return len(number), true
+		}
+	}
+	if data[0] != '"' {
+		return 1, false
+	}
+	for i := 1; i < len(data); i++ {
+		switch data[i] {
+		case '\\':
+			i++
+		case '"':
+			return i + 1, false
+		}
+	}
+	return len(data), false
 }
 
 // A badLine is too large, damaged, or no message at all.
 type badLine struct {
-	Message        // the members that could be read
-	code    int    // of the error for its sender
-	problem string // completes "the message …"
-	advice  string // for a model that has asked for it
+	Message            // the members that could be read
+	code        int    // of the error for its sender
+	problem     string // completes "the message …"
+	beyondLimit bool
 }
 
 // lastMembers finds the short members that some peers write after a long one.
@@ -119,8 +145,11 @@ func examine(f frame) badLine {
 	bad := badLine{code: CodeParse, problem: "is not valid JSON"}
 	switch {
 	case f.tooLarge():
-		bad.code, bad.advice = CodeInvalid, ": ask for less"
+		bad.code, bad.beyondLimit = CodeInvalid, true
 		bad.problem = fmt.Sprintf("has %d bytes, and at most %d are read", f.size, f.limit)
+	case tooManyValues(f.data):
+		bad.code, bad.beyondLimit = CodeInvalid, true
+		bad.problem = fmt.Sprintf("has more than %d JSON values", maxValues)
 	case jsontext.Value(f.data).IsValid(lenient):
 		bad.code, bad.problem = CodeInvalid, "is no JSON-RPC message"
 	}
@@ -145,7 +174,10 @@ func (b badLine) isResponse() bool { return b.isJSONRPC && b.hasOutcome && b.IsR
 
 // replacement returns the error that ends the request in place of a bad response.
 func (b badLine) replacement() Packet {
-	failure := Failure{Outcome: Ran, Cause: "the answer " + b.problem + b.advice}
+	failure := Failure{Outcome: Ran, Cause: "the answer " + b.problem}
+	if b.beyondLimit {
+		failure.Cause += ": ask for less"
+	}
 	return ownMessage(failure.Line(b.ID))
 }
 

@@ -10,6 +10,11 @@ import (
 // The functions in this file read JSON token by token. Decoded, a message that is full of {} would
 // take 50 times its size.
 
+// maxValues bounds the JSON that is decoded.
+const maxValues = 1_000_000
+
+func tooManyValues(data []byte) bool { return HasMoreValues(data, maxValues) }
+
 // HasMoreValues reports whether JSON has more than limit values, at any depth. The name of a member
 // counts as a value.
 func HasMoreValues(data []byte, limit int) bool {

@@ -89,6 +89,9 @@ func (c *sdkConnection) decode(m Message) jsonrpc.Message {
 // forSDK converts a message. The SDK's own decoder would disagree with the relay on what some lines
 // are: it takes a response with "method": null for a request, and rounds ids.
 func forSDK(m Message) (_ jsonrpc.Message, usable bool) {
+	if tooManyValues(m.Params) || tooManyValues(m.Result) {
+		return nil, false
+	}
 	if m.Method != "" {
 		params, usable := protectParams(m)
 		return &jsonrpc.Request{ID: protectID(m.ID), Method: m.Method, Params: params}, usable
