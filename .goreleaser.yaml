@@ -6,6 +6,7 @@ dist: .dist/archives
 before:
   hooks:
     - .ci/licenses .dist/THIRD_PARTY_LICENSES
+    - .ci/manuals {{ .FullCommit }} .dist
 
 # With KEYWAVE_DIST_QUICK, only the archives that make ci can run are built, and without -trimpath,
 # so that they share the build cache with the tests.
@@ -30,7 +31,8 @@ archives:
     files:
       - LICENSE
       - {src: .dist/THIRD_PARTY_LICENSES, strip_parent: true}
-      - {src: harness/cmd/keywave/*.md, strip_parent: true}
+      - {src: .dist/README, dst: README.md}
+      - {src: .dist/MCP, dst: MCP.md}
 
 snapshot:
   version_template: '{{ .Version }}-snapshot'

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -47,6 +48,22 @@ func TestUnpackedBinaryRunsAMessage(t *testing.T) {
 	assert.Regexp(t, `^keywave v\d+\.\d+\.\d+`, outputOf(t, unpacked(t, dir, "--version")))
 	outputOf(t, unpacked(t, dir, "run", "--dir", ".", "message"))
 	assert.Equal(t, "two", contentOf(t, dir, "d/b"))
+}
+
+func TestUnpackedManualsHaveNoDeadLinks(t *testing.T) {
+	link := regexp.MustCompile(`(?:\]\(|src="|srcset=")([^)"#]+)`)
+	inRepository := regexp.MustCompile(`^https://github.com/keywave-go/keywave/(?:blob|raw)/\w+/(.*)`)
+	for _, page := range []string{"README.md", "MCP.md"} {
+		for _, found := range link.FindAllStringSubmatch(contentOf(t, unpackedDir(t), page), -1) {
+			target := found[1]
+			if path := inRepository.FindStringSubmatch(target); path != nil {
+				assert.NotContains(t, target, "..")
+				assert.FileExists(t, filepath.Join("../../..", path[1]), page)
+			} else if !strings.HasPrefix(target, "https://") {
+				assert.FileExists(t, filepath.Join(unpackedDir(t), target), page)
+			}
+		}
+	}
 }
 
 func TestUnpackedBinaryRunsBash(t *testing.T) {
