@@ -5,7 +5,7 @@ PKG ?= ./plan
 # Property tests draw the same cases in every run. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
 
-.PHONY: run test bench ci vet race exhaustive fuzz peers servers sdks browser postgres postgres-long mutants
+.PHONY: run test bench ci vet vet-modules race exhaustive fuzz peers servers sdks browser postgres postgres-long mutants
 
 run:                 ## the calls of one message on real files: all at once, and with keywave
 	@echo "Compiling. The first time, this takes a minute or more."
@@ -22,12 +22,23 @@ bench:               ## all admissions against the rolling pool in virtual time,
 	$(GO) -C bench/peers test -run '^$$' -bench . -benchtime 30ms . >"$$out" || { cat "$$out"; exit 1; }; \
 	echo; $(GO) -C bench/peers tool benchstat -col /with -row .name,/message,/calls -ignore /round - <"$$out"
 
-ci: test vet race exhaustive fuzz peers servers sdks browser postgres
+CI = test race exhaustive fuzz peers servers sdks browser postgres $(shell sed -n 's/^ci: //p' .ci/*.mk)
+# These only compile, so they can run beside the tests: see .ci/targets.
+CI_BACKGROUND = vet vet-systems vet-modules installs
+
+ci:
+	@.ci/targets '$(CI_BACKGROUND)' $(filter-out $(CI_BACKGROUND),$(CI))
 
 vet:
 	@test -z "$$(gofmt -l .)" || { echo "not gofmt-ed:"; gofmt -l .; exit 1; }
 	$(call lint,.)
-	$(call lint,bench/peers)
+
+# A module can need a newer Go than the main one. The go command then downloads it.
+vet-modules: export GOTOOLCHAIN = auto
+vet-modules:         ## vet and staticcheck for the nested modules
+	@set -e; for dir in $$(git ls-files '*/go.mod' ':!.ci' | xargs -n1 dirname); do \
+	  echo "vet $$dir"; ($(call lint,$$dir)); \
+	done
 
 # The checks of the module in the folder $(1).
 lint = staticcheck=$$($(GO) -C .ci/tools tool -n staticcheck) && cd $(1) && $(GO) vet ./... && $$staticcheck ./...
@@ -49,32 +60,33 @@ fuzz:                ## every fuzz target for a short while
 	    echo "fuzz $$pkg $$f"; $(GO) test -vet=off -run '^$$' -fuzz "^$$f$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1x $$pkg; \
 	  done; done
 
+# make search runs the benchmarks that are skipped here.
 peers:               ## every benchmark once, and the comparison with other executors, which is a module of its own
-	$(GO) test -run '^$$' -bench . -benchtime 1x -short ./...
-	$(GO) -C bench/peers test -bench . -benchtime 1x -short ./...
+	$(GO) test -vet=off -run '^$$' -bench . -skip '$(SEARCH_BENCHMARKS)' -benchtime 1x -short \
+	  $$($(GO) list -f '{{.Dir}}' ./... | $(with_benchmarks))
+	$(GO) -C bench/peers test -vet=off -bench . -benchtime 1x -short ./...
 
-servers:             ## lost updates and throughput with published MCP servers and a client, which are installed in a temporary folder
-	@command -v npm >/dev/null || { apt-get update && apt-get install -y --no-install-recommends nodejs npm; }
-	@set -e; dir=$$(mktemp -d); trap 'rm -rf "$$dir"' EXIT; \
-	npm install --silent --no-fund --no-audit --ignore-scripts --prefix "$$dir" $(addsuffix @2026.8.31,$(SERVERS)) @modelcontextprotocol/sdk@1.32.2; \
+# Leaves out the folders without benchmarks, whose tests would be linked for nothing.
+with_benchmarks = while read -r dir; do grep -qs '^func Benchmark' "$$dir"/*_test.go && echo "$$dir"; done
+
+servers:             ## lost updates and throughput with published MCP servers and a client
+	@set -e; dir=$$(.ci/npm $(addsuffix @2026.8.31,$(SERVERS)) @modelcontextprotocol/sdk@1.32.2); \
 	KEYWAVE_MCP_SERVERS="$$dir" $(GO) test -vet=off -timeout 5m -v -run TestReal -bench Real -benchtime 50x ./tool/mcp ./harness/cmd/keywave
 
 SERVERS = @modelcontextprotocol/server-filesystem @modelcontextprotocol/server-memory
 
 sdks:                ## examples with the official SDKs of three providers, which take minutes to compile the first time
-	$(call lint,harness/sdks)
 	$(GO) -C harness/sdks test -p 1 ./...
 
 browser:             ## the page that shows a session, in Chromium; its tests are a module of their own
 	@test "$$(uname)" != Linux || command -v chromium >/dev/null || { apt-get update && apt-get install -y --no-install-recommends chromium fonts-dejavu-core; }
-	$(call lint,harness/web/browser)
 	$(GO) -C harness/web/browser test -vet=off -timeout 5m ./...
 
+# Most of these tests wait for a lease to end, so four of them run at once.
 postgres:            ## several machines on PostgreSQL, some of which fail; the tests start a server of their own
 	@{ command -v pgbouncer && command -v ip && { command -v initdb || ls /usr/lib/postgresql/*/bin/initdb; }; } >/dev/null 2>&1 || \
 	  { apt-get update && apt-get install -y --no-install-recommends postgresql pgbouncer iproute2; }
-	$(call lint,harness/postgres)
-	$(GO) -C harness/postgres test -vet=off -timeout 10m ./...
+	$(GO) -C harness/postgres test -vet=off -parallel 4 -timeout 10m ./...
 
 postgres-long:       ## the same, with faults for 10 minutes in each test
 	KEYWAVE_FAULTS=10m $(GO) -C harness/postgres test -vet=off -timeout 1h -v -run 'TestHolders|TestSession' .
@@ -85,5 +97,8 @@ mutants:             ## mutation tests: lists the changes to the code of PKG wit
 	GOFLAGS="$$($(GO) env GOFLAGS) -count=1" \
 	  $(GO) run github.com/go-gremlins/gremlins/cmd/gremlins@v0.6.0 unleash -S l --timeout-coefficient 3 --exclude-files / $(PKG)
 
-# Checks that need other software stand in files of their own, and add themselves to ci.
+# Checks that need other software stand in files of their own, and add themselves with a line
+# "ci: TARGET...". make ci only reads those lines, because it makes each target by itself to time it.
+ifneq ($(MAKECMDGOALS),ci)
 include $(wildcard .ci/*.mk)
+endif

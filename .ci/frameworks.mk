@@ -8,7 +8,6 @@ frameworks frameworks-newest frameworks-race: export GOTOOLCHAIN = auto
 
 frameworks:          ## the adapters in their real frameworks, OpenTelemetry and retries; each is a module of its own
 	@set -e; for dir in $(FRAMEWORKS); do \
-	  ($(call lint,$$dir)); \
 	  $(GO) -C $$dir test -vet=off -timeout 5m -bench . -benchtime 20x ./...; \
 	done
 

@@ -2,12 +2,9 @@
 ci: llama
 
 llama:               ## the agent against a real llama.cpp server with a generated model, which tests the protocol only
-	@set -e; dir=$$(mktemp -d); trap 'rm -rf "$$dir"' EXIT; \
+	@set -e; \
 	if [ -z "$$KEYWAVE_LLAMA_SERVER" ]; then \
-	  command -v micromamba >/dev/null || { \
-	    echo "Set KEYWAVE_LLAMA_SERVER to llama.cpp's llama-server, or install micromamba, which then gets it from conda-forge." >&2; \
-	    exit 1; }; \
-	  micromamba create -q -y -p "$$dir/llama" -c conda-forge 'llama.cpp=9222=cpu*'; \
-	  export KEYWAVE_LLAMA_SERVER="$$dir/llama/bin/llama-server"; \
+	  llama=$$(.ci/conda 'llama.cpp=9222=cpu*') || { echo "Or set KEYWAVE_LLAMA_SERVER to llama.cpp's llama-server." >&2; exit 1; }; \
+	  export KEYWAVE_LLAMA_SERVER="$$llama/bin/llama-server"; \
 	fi; \
-	$(GO) test -vet=off -timeout 5m -v -run '^TestLlama' ./harness/cmd/keywave
+	$(GO) test -vet=off -count=1 -timeout 5m -v -run '^TestLlama' ./harness/cmd/keywave

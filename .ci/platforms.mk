@@ -16,7 +16,7 @@ vet-systems:         ## vet for Windows and macOS, with the tests
 	GOARCH=386 $(GO) test -short -vet=off -timeout 5m ./plan ./exec ./tool
 
 unprivileged:        ## the short tests as an ordinary user
-	$(GO) test -short -vet=off -count=1 -timeout 5m -exec "'$(CURDIR)/.ci/unprivileged'" ./...
+	$(GO) test -short -vet=off -count=1 -p 4 -timeout 5m -exec "'$(CURDIR)/.ci/unprivileged'" ./...
 
 # The newest tag can be that of a nested module, which GoReleaser cannot read as a version.
 goreleaser = tools=$$(.ci/conda goreleaser=2.11.2) && \
