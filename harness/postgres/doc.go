@@ -41,13 +41,8 @@
 //
 // A command of package shell is killed when its lease is lost or its host is killed. If its host
 // is stopped, it is killed after half the lease time, provided that the tool has the option
-// shell.LeaseTime with [Cluster.LeaseTime]. It can outlive its lease, and overlap the calls of
-// other hosts, in these cases:
-//
-//   - The whole machine or container is suspended and then resumes.
-//   - The host is stopped when it has been cut off from the database for half the lease time.
-//   - The command has left its process group, as daemons do, or works through docker or ssh.
-//   - The host runs on Windows.
+// shell.LeaseTime with [Cluster.LeaseTime]. Package shell lists the cases in which a command can
+// outlive its lease, and overlap the calls of other hosts.
 //
 // # When the database fails
 //

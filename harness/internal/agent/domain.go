@@ -12,7 +12,8 @@ import (
 	"github.com/keywave-go/keywave/tool/keys"
 )
 
-// WaitFlag is the flag of both commands that limits the wait in their domain.
+// WaitFlag is the flag of both commands that limits the wait in their domain. The limit applies to
+// each call, so a message whose calls run one after another can take several times as long.
 type WaitFlag struct {
 	MaxWait waitLimit `hidden:"" group:"Calls:" default:"5m" help:"Give up a call that waits so long for other processes; 0: never."`
 }
@@ -30,6 +31,15 @@ func (w *waitLimit) UnmarshalText(text []byte) (err error) {
 
 // MachineDomain returns the domain of the user's processes for calls in a directory. If that cannot
 // be used, it warns and returns a domain of this process alone.
+//
+// The repository is looked for once, here. The commands of two agents wait for each other
+//
+//   - in one repository, even in different folders.
+//   - in directories that are in no repository, if one contains the other.
+//
+// They run at the same time in a repository and a directory above it, such as the home directory
+// or an outer repository. A search of the outer repository does not wait for an agent in a nested
+// one, and git submodule update is not kept apart from it. See package machine.
 func MachineDomain(root *keys.Root, maxWait time.Duration) exec.Domain {
 	top, err := root.Follow(".")
 	var domain *machine.Domain

@@ -26,7 +26,8 @@ func Empty(log *session.Log) bool {
 }
 
 // enter records the directory in the log. If the session has worked in another one, what the model
-// knows of the files is wrong, so a person must agree.
+// knows of the files is wrong, so a person must agree. An old log records no directory, and then
+// the person only gets a note.
 func (h *Host) enter(ctx context.Context, log *session.Log) error {
 	here, there := h.setup.Place, view(log, func(v *session.View) string { return v.Dir })
 	switch {

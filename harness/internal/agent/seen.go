@@ -25,7 +25,15 @@ var (
 
 // confirmSeen decides whether a call may destroy the text of a file. That it has been read is not
 // enough: the model gets only what programs return, and what fits its context. The exception is a
-// write whose content a program has computed, which is how a program changes a file.
+// write whose content a program has computed, which is how a program changes a file. To replace a
+// changed file with text of its own, or to remove it, the model must first have got its text.
+//
+// The check looks for the file's lines in the conversation, and has two limits:
+//
+//   - If the text that was read has stayed in a program or has not fitted the context, a change can
+//     be missed if it only deletes or moves text, or repeats text from the conversation.
+//   - A program's content counts as computed if most of its words are not in the program. Nothing
+//     checks that it was computed from the file that it replaces.
 func (h *Host) confirmSeen(call *tool.Invocation, text string) error {
 	log := h.log.Load()
 	written, program, refusal := "", "", errNotInContext

@@ -23,7 +23,9 @@ type Change struct {
 	Diff string `json:"diff"`
 }
 
-// Compare returns the change from one content of a file to another.
+// Compare returns the change from one content of a file to another. If it adds or removes over
+// 4,000 lines whose text occurs in both versions, all lines from the first change to the last are
+// shown as replaced.
 func Compare(path, before, after string) *Change {
 	diff, _ := udiff.ToUnified("", "", before, lineEdits(before, after), udiff.DefaultContextLines)
 	diff = strings.TrimPrefix(diff, "--- \n+++ \n")

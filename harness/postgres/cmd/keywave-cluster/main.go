@@ -1,5 +1,20 @@
 // Command keywave-cluster runs agents on several machines that work in one directory.
 // The manual of the keywave command describes how, under "Several machines".
+//
+// # How calls wait
+//
+// A call waits for the other processes of its machine and for the other machines, and --max-wait
+// limits the whole wait. While it waits in the cluster, it holds nothing on its own machine, so
+// keywave status does not list it and other processes there can pass it. If you suspend the agent
+// then, other cluster agents pass it after about 20 seconds.
+//
+// An agent that a call starts in the same workspace waits for that call, so give it another
+// workspace.
+//
+// # Answers from a pipe
+//
+// The agent also takes answers from a pipe, one line for each call that needs approval, in the
+// model's order. A line that begins with y allows the call. A skipped call uses up its line too.
 package main
 
 import (
