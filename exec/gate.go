@@ -3,13 +3,12 @@ package exec
 import (
 	"context"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
+	"github.com/keywave-go/keywave/exec/internal/permit"
+	"github.com/keywave-go/keywave/exec/internal/stale"
 	"github.com/keywave-go/keywave/plan"
 )
 
@@ -30,21 +29,26 @@ import (
 // Make a Gate for each message or connection, and keep several apart with [In]. A call that has
 // not entered holds nothing in the domain, so a Gate needs no Close. Its methods and those of its
 // places are safe for concurrent use. Package tool/adapter puts gates into frameworks.
+//
+// Calls of different tenants can share a gate, and so can a call and its inner calls. But only Enter
+// shows whose a call is, so they still wait for a conflicting call that has yet to enter. An inner
+// call does so for no longer than [Patience].
 type Gate struct {
 	options
-	limiter limiter
+	limiter *permit.Limiter
 
 	// mu is a channel, because the caller's functions run while it is held, and in a bubble of
 	// testing/synctest no time passes while a goroutine waits for a mutex.
-	mu       chan struct{}
-	queue    plan.Queue[*Place]
-	places   map[int]*Place // those in the queue, by their index
-	tracker  tracker
-	reserved int       // how many places there have been
-	busy     int       // how many calls have their turn
-	idle     time.Time // when the last of them has left
-	overdue  []*Place  // calls that others have waited for in vain
-	givenUp  []*Place  // those of them that have lost their place, until a conflicting call passes them
+	mu        chan struct{}
+	queue     plan.Queue[*Place]
+	unplanned []*Place       // in their order, the calls that have yet to join the queue: see plan
+	places    map[int]*Place // the calls of both, by their index
+	tracker   stale.Tracker
+	reserved  int       // how many places there have been
+	busy      int       // how many calls have their turn
+	idle      time.Time // when the last of them has left
+	overdue   []*Place  // calls that others have waited for in vain
+	givenUp   []*Place  // those of them that have lost their place, until a conflicting call passes them
 }
 
 // NewGate returns a Gate. Unless [Limit] is among the options, it has no limit of its own. [Admit],
@@ -54,14 +58,14 @@ type Gate struct {
 func NewGate(opts ...Option) (*Gate, error) {
 	g := &Gate{mu: make(chan struct{}, 1), places: map[int]*Place{}}
 	g.options = options{limit: math.MaxInt, patience: 10 * time.Second}
-	g.atGate = true
+	g.gate = g
 	if err := g.apply(opts); err != nil {
 		return nil, err
 	}
 	if g.admit != nil || g.flush != nil || g.gracePeriod > 0 {
 		return nil, fmt.Errorf("%w: Admit, Flush and GracePeriod are not for a gate", ErrOption)
 	}
-	g.limiter.places = semaphore.NewWeighted(int64(g.limit))
+	g.limiter = permit.NewLimiter(g.limit)
 	return g, nil
 }
 
@@ -86,14 +90,13 @@ func (g *Gate) Reserve(tool string, classify func() plan.Call) *Place {
 // classified again if one of them may have written something. After a last error, Enter returns it,
 // and the call has delayed no other gate.
 //
-// [Limit] does not bound these look-ups. Each answer plans all calls at the gate again, which takes
-// noticeable time if there are thousands at once.
+// [Limit] does not bound these look-ups.
 func (g *Gate) ReserveContext(tool string, classify func(context.Context) (plan.Call, error)) *Place {
 	if classify == nil {
 		return g.Reserve(tool, nil)
 	}
 	p := &Place{tool: tool, lookup: &placeLookup{classify: classify}}
-	p.classifier = p.lookedUp
+	p.classifier = func() plan.Call { return p.lookup.class }
 	return g.reserve(p)
 }
 
@@ -107,12 +110,12 @@ func (g *Gate) reserve(p *Place) *Place {
 		}
 	}
 	g.overdue = nil
-	p.gate, p.index = g, g.reserved
-	p.order = &classification{index: p.index, outdated: true}
+	p.gate, p.order.Index = g, g.reserved
 	g.reserved++
-	g.tracker.add(p.order, p.classify())
-	g.places[p.index] = p
-	g.enqueue(p)
+	g.tracker.Update(&p.order, p.classify())
+	g.places[p.Index()] = p
+	g.unplanned = append(g.unplanned, p)
+	g.plan()
 	p.set(expected)
 	return p
 }
@@ -133,90 +136,32 @@ func (g *Gate) Resume() {
 // starts only after it.
 func (g *Gate) rejoin(p *Place) {
 	g.givenUp = slices.DeleteFunc(g.givenUp, func(lost *Place) bool { return lost == p })
-	p.order.outdated = true
-	g.tracker.insert(p.order, p.classify())
-	g.places[p.index] = p
+	if p.lookup != nil { // the tracker has not followed its answer meanwhile
+		p.lookup.state, p.lookup.class = unanswered, plan.Call{}
+	}
+	g.tracker.Update(&p.order, p.classify())
+	g.places[p.Index()] = p
 	g.requeue()
 }
 
 // overtake notes that p has got its turn before the calls that have lost their place.
 func (g *Gate) overtake(p *Place) {
 	for _, lost := range g.givenUp {
-		lost.overtaken = lost.index < p.index && plan.Conflict(lost.order.class, p.order.class)
+		lost.overtaken = lost.Index() < p.Index() && plan.Conflict(lost.order.Class(), p.order.Class())
 	}
 	g.givenUp = slices.DeleteFunc(g.givenUp, func(lost *Place) bool { return lost.overtaken })
 }
 
-func (g *Gate) enqueue(p *Place) {
-	class := p.order.class
-	if g.limit == 1 { // serial, in the model's order
-		class = plan.Call{}
-	}
-	p.entry = g.queue.Add(class, p)
-}
-
+// remove takes a call out of the order.
 func (g *Gate) remove(p *Place) {
-	g.tracker.settle(p.order)
-	for _, e := range g.queue.Remove(p.entry) {
-		if ready := e.Value; ready.lookup != nil && ready.order.outdated {
-			ready.lookup.due = true // at once, so that these look-ups overlap
-		}
+	g.tracker.Settle(&p.order, p.ran)
+	delete(g.places, p.Index())
+	if p.entry != nil {
+		g.queue.Remove(p.entry)
+		p.entry = nil
+	} else {
+		g.unplanned = slices.DeleteFunc(g.unplanned, func(other *Place) bool { return other == p })
+		g.plan()
 	}
-	delete(g.places, p.index)
 	p.set(gone)
-}
-
-// blocker returns a call that p must wait for, or nil. Before p passes other calls, it makes sure
-// that their classifications and its own still hold.
-func (g *Gate) blocker(p *Place) *Place {
-	if !p.entry.Waits() {
-		changed := g.tracker.update(p.order, p.classify())
-		for {
-			i, ok := g.tracker.next(p.index, g.inOrder)
-			if !ok {
-				break
-			}
-			if stale := g.places[i]; stale != nil && !stale.state.hasTurn() {
-				changed = g.tracker.update(stale.order, stale.classify()) || changed
-			}
-		}
-		if changed {
-			g.requeue()
-		}
-	}
-	if by := p.entry.Blocker(); by != nil {
-		return by.Value
-	}
-	return nil
-}
-
-// requeue fills the queue again. Calls that have their turn come first, because an earlier call
-// can conflict with them if it has changed or is retried.
-func (g *Gate) requeue() {
-	g.queue = plan.Queue[*Place]{}
-	for _, hasTurn := range []bool{true, false} {
-		for c := range g.inOrder {
-			if p := g.places[c.index]; p.state.hasTurn() == hasTurn {
-				g.enqueue(p)
-				p.notify()
-			}
-		}
-	}
-}
-
-func (g *Gate) inOrder(yield func(*classification) bool) {
-	for _, i := range slices.Sorted(maps.Keys(g.places)) {
-		if !yield(g.places[i].order) {
-			return
-		}
-	}
-}
-
-// patienceLeft returns how much longer to wait for a call that has been missed since a time. Time
-// in which other calls run does not count: the framework may be at its limit.
-func (g *Gate) patienceLeft(since time.Time) time.Duration {
-	if g.busy > 0 {
-		return g.patience
-	}
-	return g.patience - min(time.Since(since), time.Since(g.idle))
 }

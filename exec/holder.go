@@ -7,16 +7,19 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/keywave-go/keywave/exec/internal/permit"
+	"github.com/keywave-go/keywave/exec/internal/stale"
+	"github.com/keywave-go/keywave/plan"
 )
 
 // A holder takes and keeps the lease and the permits of a call, in a lane or at a gate. It is in
-// the context of the body.
+// the context of the body. The states of lanes and gates say which goroutine owns it.
 type holder struct {
 	scope    *scope
 	request  Request
-	lease    Lease // nil: the call is not in the queue of a domain
-	permits  permits
-	requeued int         // how often the call has given up its lease to prevent a deadlock
+	lease    Lease // nil: the call is not in the queue of a domain; fixed once the body has begun
+	permits  permit.Call
 	returned atomic.Bool // the body has returned
 }
 
@@ -29,22 +32,19 @@ func holderOf(ctx context.Context) *holder {
 }
 
 // newHolder returns a holder that holds nothing yet.
-func (s *scope) newHolder(l *limiter, r Request) *holder {
-	h := &holder{scope: s, request: r, permits: permits{limiter: l, shared: s.shared}}
-	if r.Call.MakesCalls { // its calls take their own, and it may wait long for a model first
-		h.permits.shared = nil
+func (s *scope) newHolder(l *permit.Limiter, r Request) *holder {
+	needs := permit.Needs{Limiter: l, Claims: s.domain != nil && !r.Call.MakesCalls}
+	if !r.Call.MakesCalls { // its calls take their own, and it may wait long for a model first
+		needs.Shared = s.shared
 	}
-	group := s.groups[r.Tool]
-	if group == nil || group == s.shared { // a call must not wait for its own permit
-		return h
+	if group := s.groups[r.Tool]; group != s.shared { // a call must not wait for its own permit
+		needs.Group = group
 	}
-	h.permits.group.semaphore = group
-	for above := s.parent; above != nil; above = above.scope.parent {
-		if above.permits.group.semaphore == group {
-			h.permits.group.lender = above.permits.loan
-			break
-		}
+	if s.parent != nil {
+		needs.Parent = &s.parent.permits
 	}
+	h := &holder{scope: s, request: r}
+	h.permits.Init(needs)
 	return h
 }
 
@@ -58,7 +58,13 @@ func (h *holder) needsLease() bool { return h.scope.domain != nil && h.lease == 
 func (h *holder) enqueue() error {
 	r := h.request
 	r.Call = h.scope.tenant.confine(r.Call, h.scope.owner != nil)
-	lease, err := h.scope.domain.Enqueue(r)
+	var lease Lease
+	var err error
+	if d, inMemory := h.scope.domain.(memoryQueuer); inMemory {
+		lease, err = d.enqueueFor(&h.permits, r)
+	} else {
+		lease, err = h.scope.domain.Enqueue(r)
+	}
 	if errors.Is(err, ErrLeaseEnded) {
 		return fmt.Errorf("%w; %s", err, useDetach)
 	}
@@ -78,16 +84,21 @@ func (h *holder) blocked() (Block, bool) {
 }
 
 // awaitLease waits until the lease is granted. report can be nil.
-func (h *holder) awaitLease(ctx context.Context, report func(Wait)) error {
-	h.permits.giveBack() // a call that queues again can have them, and the holder may need them
-	waits := h.edgesFromAbove(resource{owner: h.scope.owner})
-	waitGraph.add(waits)
-	defer waitGraph.remove(waits)
+func (h *holder) awaitLease(ctx context.Context, report func(Wait)) (err error) {
 	if report != nil {
 		stop := inBackground(func(done <-chan struct{}) { h.reportBlocks(done, report) })
 		defer stop()
 	}
-	return h.lease.Wait(ctx)
+	h.permits.WaitForClaims(aheadOf(h.lease), func() { err = h.lease.Wait(ctx) })
+	return err
+}
+
+// aheadOf returns whom a lease waits for, which only a domain of NewDomain can tell.
+func aheadOf(lease Lease) permit.Ahead {
+	if l, inMemory := lease.(*memoryLease); inMemory {
+		return l.ahead
+	}
+	return func() (holders []*permit.Call, known bool) { return nil, false }
 }
 
 // reportBlocks reports what the lease waits for. A domain on a server learns that only after a
@@ -113,10 +124,35 @@ func (h *holder) reportBlocks(done <-chan struct{}, report func(Wait)) {
 	}
 }
 
-// awaitPermits waits for the permits, after [permits.take] has failed. The call may have to give up
+// awaitPermits waits for the permits, after [permit.Call.Take] has failed. The call may have to give up
 // its lease meanwhile, and then needs a new one.
 func (h *holder) awaitPermits(ctx context.Context) error {
-	return h.permits.wait(ctx, h.announceWait)
+	var releaseClaims func()
+	if h.holdsClaims() {
+		releaseClaims = h.lease.Release
+	}
+	gaveWay, err := h.permits.Wait(ctx, releaseClaims)
+	if gaveWay {
+		h.lease = nil
+	}
+	return err
+}
+
+// outgrown returns an error if a call now needs more than it has waited for.
+func outgrown(held, now plan.Call) error {
+	if now.Exclusive() && !held.Exclusive() {
+		return fmt.Errorf("%w: the call must run alone now", ErrChanged)
+	}
+	if held.MakesCalls && !now.MakesCalls {
+		return fmt.Errorf("%w: the call takes claims now", ErrChanged)
+	}
+	if stale.SameClaims(held.Claims, now.Claims) { // spares comparing all pairs
+		return nil
+	}
+	if claim, lacks := missingClaim(held, now); lacks {
+		return fmt.Errorf("%w: the call needs %v now", ErrChanged, claim)
+	}
+	return nil
 }
 
 // begin returns the context for the body, unless the body must not start. Until end is called, the

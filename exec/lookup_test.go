@@ -245,3 +245,79 @@ func TestASubAgentCostsNoCallItsPlaceInAGroup(t *testing.T) {
 		assert.Equal(t, time.Minute, time.Since(start))
 	})
 }
+
+// A slowPolicy is a job whose Prepare takes a while.
+type slowPolicy struct {
+	workJob
+	takes time.Duration
+}
+
+func (j *slowPolicy) Prepare(ctx context.Context) (exec.Decision, error) {
+	return exec.Proceed, sleep(ctx, j.takes)
+}
+
+func TestE20ASlowPolicyDoesNotMultiplyLookups(t *testing.T) {
+	for _, policy := range []time.Duration{5, 20, 45, 90, 150, 1000} {
+		for _, query := range []time.Duration{5, 500} {
+			synctest.Test(t, func(t *testing.T) {
+				const calls = 20
+				var lookups atomic.Int32
+				var jobs []exec.Job
+				for i := range calls {
+					call := work{body: takes(50 * time.Millisecond), lookup: func(ctx context.Context) (plan.Call, error) {
+						lookups.Add(1)
+						return plan.Writes(fmt.Sprint(i)), sleep(ctx, query*time.Millisecond)
+					}}
+					jobs = append(jobs, &slowPolicy{workJob{work: call}, policy * time.Millisecond})
+				}
+				l := submit(t, t.Context(), nil, exec.In(exec.NewDomain()))
+				_, err := l.Submit(jobs...)
+				require.NoError(t, err)
+				require.NoError(t, wait(l))
+				assert.EqualValues(t, 2*calls, lookups.Load(), "policy %d ms, look-up %d ms", policy, query)
+			})
+		}
+	}
+}
+
+// The look-up of the last call is repeated early, together with that of the edit. It then has new
+// claims, which the edit writes.
+func TestE20AnEarlyLookupWithNewClaimsIsRepeated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s shop
+		var version, seen atomic.Int32
+		s.owners.Store("order", "A")
+		edit := work{
+			lookup: func(context.Context) (plan.Call, error) { return plan.Writes("B"), nil },
+			body:   func(context.Context) error { version.Add(1); return nil },
+		}
+		get := work{body: takes(0), lookup: func(context.Context) (plan.Call, error) {
+			owner, _ := s.owners.Load("order")
+			seen.Store(version.Load())
+			return plan.Reads("order", owner.(string)), nil
+		}}
+		message := []work{s.assign("order", "B", plan.Call{}, 0), {class: plan.Free(), body: takes(time.Hour)}, edit, get}
+		require.NoError(t, errors.Join(inLane(t.Context(), message, exec.Limit(2))...))
+		assert.EqualValues(t, 1, seen.Load())
+	})
+}
+
+func TestE6AnAbandonedLookupGivesUpItsClaims(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, domain, start := way(inLane), exec.In(exec.NewDomain()), time.Now()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		var lookups atomic.Int32
+		end := make(chan struct{})
+		defer close(end)
+		hung := work{lookup: func(context.Context) (plan.Call, error) {
+			if lookups.Add(1) == 2 {
+				<-end
+			}
+			return plan.Writes("a"), nil
+		}}
+		inLane(ctx, []work{hung}, domain, exec.GracePeriod(time.Second))
+		require.NoError(t, w.one(t.Context(), work{class: plan.Writes("a"), body: takes(0)}, domain))
+		assert.Equal(t, 2*time.Second, time.Since(start))
+	})
+}

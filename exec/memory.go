@@ -3,8 +3,10 @@ package exec
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 
+	"github.com/keywave-go/keywave/exec/internal/permit"
 	"github.com/keywave-go/keywave/plan"
 )
 
@@ -13,8 +15,37 @@ func NewDomain() Domain { return new(memoryDomain) }
 
 type memoryDomain struct {
 	mu    sync.Mutex
-	queue plan.Queue[*memoryLease]
+	queue leaseQueue
 	token uint64 // the last one
+}
+
+// A leaseQueue is a [plan.Queue] that can also be walked, from its end.
+type leaseQueue struct {
+	order plan.Queue[*memoryLease]
+	last  *memoryLease
+}
+
+func (q *leaseQueue) add(l *memoryLease) {
+	l.entry = q.order.Add(l.request.Call, l)
+	l.earlier = q.last
+	if q.last != nil {
+		q.last.later = l
+	}
+	q.last = l
+}
+
+// remove returns the entries that need not wait any more.
+func (q *leaseQueue) remove(l *memoryLease) []*plan.Entry[*memoryLease] {
+	if l.earlier != nil {
+		l.earlier.later = l.later
+	}
+	if l.later != nil {
+		l.later.earlier = l.earlier
+	} else {
+		q.last = l.earlier
+	}
+	l.earlier, l.later = nil, nil
+	return q.order.Remove(l.entry)
 }
 
 // A memoryLease is a call in the queue of the domain, or in that of the call whose body made it. The lock of the domain
@@ -24,26 +55,42 @@ type memoryLease struct {
 	request Request
 	outer   *memoryLease // of the body that made the call; nil: no body
 	token   uint64
+	permits *permit.Call // of the call; nil: it has not come straight from a lane or a gate
+
+	earlier, later *memoryLease // its neighbors in the queue
 
 	entry    *plan.Entry[*memoryLease] // nil if the call only makes calls: it has no claims
 	granted  chan struct{}             // closed when the lease is granted or released
-	inner    plan.Queue[*memoryLease]  // the calls that the body has made
+	inner    leaseQueue                // the calls that the body has made
 	open     int                       // how many of them have not ended
 	released bool
 }
 
-func (d *memoryDomain) Enqueue(r Request) (Lease, error) { return d.enqueue(nil, r) }
+// A memoryQueuer notes which call a lease is for, so that the graph of waits can follow claims.
+type memoryQueuer interface {
+	enqueueFor(*permit.Call, Request) (Lease, error)
+}
 
-func (l *memoryLease) Enqueue(r Request) (Lease, error) { return l.domain.enqueue(l, r) }
+func (d *memoryDomain) Enqueue(r Request) (Lease, error) { return d.enqueueFor(nil, r) }
 
-func (d *memoryDomain) enqueue(outer *memoryLease, r Request) (Lease, error) {
+func (l *memoryLease) Enqueue(r Request) (Lease, error) { return l.enqueueFor(nil, r) }
+
+func (d *memoryDomain) enqueueFor(c *permit.Call, r Request) (Lease, error) {
+	return d.enqueue(nil, c, r)
+}
+
+func (l *memoryLease) enqueueFor(c *permit.Call, r Request) (Lease, error) {
+	return l.domain.enqueue(l, c, r)
+}
+
+func (d *memoryDomain) enqueue(outer *memoryLease, c *permit.Call, r Request) (Lease, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if outer != nil && outer.released {
 		return nil, fmt.Errorf("%w: the body of %v has returned", ErrLeaseEnded, outer.request.By)
 	}
 	d.token++
-	l := &memoryLease{domain: d, request: r, outer: outer, token: d.token, granted: make(chan struct{})}
+	l := &memoryLease{domain: d, request: r, outer: outer, token: d.token, permits: c, granted: make(chan struct{})}
 	queue, holder := d.queueFor(outer)
 	if holder != nil {
 		l.token = holder.token
@@ -58,7 +105,7 @@ func (d *memoryDomain) enqueue(outer *memoryLease, r Request) (Lease, error) {
 		close(l.granted)
 		return l, nil
 	}
-	l.entry = queue.Add(r.Call, l)
+	queue.add(l)
 	if !l.entry.Waits() {
 		close(l.granted)
 	}
@@ -66,7 +113,7 @@ func (d *memoryDomain) enqueue(outer *memoryLease, r Request) (Lease, error) {
 }
 
 // queueFor returns the queue for the calls of a body, and the lease whose claims they use.
-func (d *memoryDomain) queueFor(outer *memoryLease) (queue *plan.Queue[*memoryLease], holder *memoryLease) {
+func (d *memoryDomain) queueFor(outer *memoryLease) (queue *leaseQueue, holder *memoryLease) {
 	for outer != nil && outer.request.Call.MakesCalls {
 		outer = outer.outer
 	}
@@ -112,6 +159,30 @@ func (l *memoryLease) Blocked() (Block, bool) {
 	return b.known(), true
 }
 
+// ahead implements [permit.Ahead].
+func (l *memoryLease) ahead() (holders []*permit.Call, known bool) {
+	l.domain.mu.Lock()
+	defer l.domain.mu.Unlock()
+	known = true
+	waiting := []plan.Call{l.request.Call} // l, and the waiting calls that it waits for
+	for other := l.earlier; other != nil; other = other.earlier {
+		class := other.request.Call
+		at := slices.IndexFunc(waiting, func(w plan.Call) bool { return plan.Conflict(w, class) })
+		switch {
+		case at < 0:
+		case other.entry.Waits():
+			if _, needsMore := missingClaim(waiting[at], class); needsMore {
+				waiting = append(waiting, class)
+			}
+		case other.permits == nil:
+			known = false
+		default:
+			holders = append(holders, other.permits)
+		}
+	}
+	return holders, known
+}
+
 func (l *memoryLease) Release() {
 	l.domain.mu.Lock()
 	defer l.domain.mu.Unlock()
@@ -137,7 +208,7 @@ func (l *memoryLease) end() {
 		return
 	}
 	queue, _ := l.domain.queueFor(l.outer)
-	for _, ready := range queue.Remove(l.entry) {
+	for _, ready := range queue.remove(l) {
 		if !ready.Value.released {
 			close(ready.Value.granted)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/keywave-go/keywave/exec/internal/permit"
 	"github.com/keywave-go/keywave/plan"
 )
 
@@ -95,7 +96,7 @@ func Shared(permits *semaphore.Weighted) Option {
 		if permits == nil {
 			return fmt.Errorf("%w: Shared needs a semaphore", ErrOption)
 		}
-		o.shared = permits
+		o.shared = permit.PoolOf(permits)
 		return nil
 	}
 }
@@ -120,14 +121,15 @@ func Group(permits *semaphore.Weighted, tools ...string) Option {
 		if permits == nil || len(tools) == 0 || slices.Contains(tools, "") {
 			return fmt.Errorf("%w: Group needs a semaphore and the names of tools", ErrOption)
 		}
+		pool := permit.PoolOf(permits)
 		if o.groups == nil {
-			o.groups = map[string]*semaphore.Weighted{}
+			o.groups = map[string]*permit.Pool{}
 		}
 		for _, tool := range tools {
-			if other := o.groups[tool]; other != nil && other != permits {
+			if other := o.groups[tool]; other != nil && other != pool {
 				return fmt.Errorf("%w: the tool %q is in two groups", ErrOption, tool)
 			}
-			o.groups[tool] = permits
+			o.groups[tool] = pool
 		}
 		return nil
 	}

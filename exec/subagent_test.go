@@ -374,3 +374,25 @@ func TestE13AGroupThatAnotherSessionSharesDoesNotDeadlock(t *testing.T) {
 		session.Wait()
 	})
 }
+
+func TestWorkDetachedFromAnInnerCallHasItsOwnClaims(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		var detached context.Context
+		inner := work{class: plan.Writes("a"), body: func(ctx context.Context) error {
+			detached = exec.Detach(ctx)
+			return nil
+		}}
+		require.NoError(t, w.one(t.Context(), work{class: plan.Writes("a"), body: calling(w, inner)}, exec.In(exec.NewDomain())))
+		assert.NoError(t, w.one(detached, work{class: plan.Writes("b"), body: needs(plan.Writes("b"))}))
+	})
+}
+
+func TestAnotherDomainBelowClaimsIsRefusedAtAnyDepth(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		edit := work{class: plan.Writes("a"), body: func(ctx context.Context) error {
+			return way(inLane).one(ctx, work{class: plan.Free()}, exec.In(exec.NewDomain()))
+		}}
+		err := w.one(t.Context(), work{class: subAgent, body: calling(w, edit)}, exec.In(exec.NewDomain()))
+		assert.ErrorIs(t, err, exec.ErrOption)
+	})
+}

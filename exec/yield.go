@@ -93,7 +93,8 @@ func (p *Place) queueFor(ctx context.Context, d time.Duration) error {
 func (p *Place) leaveQueues() {
 	h := p.holder
 	p.release()
-	p.holder = h.scope.newHolder(&p.gate.limiter, h.request)
+	p.holder = h.scope.newHolder(p.gate.limiter, h.request)
+	p.notify() // the graph of waits knows the call by its holder: see sleepBehind
 }
 
 // A blockedError is ErrBusy with the call that is in the way.

@@ -1,0 +1,6 @@
+package exec
+
+import "github.com/keywave-go/keywave/exec/internal/permit"
+
+// WaitsInGraph returns how many waits the graph of waits has.
+func WaitsInGraph() int { return permit.Waits() }
