@@ -21,6 +21,17 @@
 //
 // Resources, prompts, completions, log messages, tasks, sampling and elicitation are not passed on.
 //
+// # Revisions
+//
+// The client and each server can use different revisions of MCP, from 2024-11-05 to 2026-07-28.
+// Only the last one allows structured results that are not objects. An older client gets such a
+// result as {"result": value}, and the tool without its output schema.
+//
+// A client can be asked for its roots only after initialize, which 2026-07-28 does not have. So a
+// client with roots is made to fall back to initialize, unless all servers are connected on
+// 2026-07-28. A server is connected on it only if it refuses initialize or has no sessions. If the
+// client stays on 2026-07-28, a call fails in which a server asks for roots.
+//
 // # Which calls wait
 //
 // The calls of one client give the results of running them one by one. A tool without a rule runs
@@ -30,7 +41,8 @@
 //
 // Each client has server processes of its own. Package exec/machine keeps the conflicting calls of
 // all forms of keywave apart. For other clients, a tool without a rule holds up only
-// its own server, within its [mcp.Scope], and the local paths in its arguments.
+// its own server, within its [mcp.Scope], and the local paths in its arguments, without the files
+// below them.
 //
 // That protects single calls, such as two edits of one file. A client that reads a file and later
 // writes all of it still overwrites what another one has done in between, also within a program.
@@ -41,8 +53,7 @@
 //
 // # Limits
 //
-// At most 64 calls of a client run at once or wait for it to read their results, and 500 requests
-// can be without a response. The calls that wait can have 128 MB together. A result or request can
-// have 16 MB; a larger one fails its call. A request with the id of an open one is refused. With a
-// [sdk.StdioTransport] or [sdk.IOTransport], a line that is no message gets an error response.
+// MCP.md in harness/cmd/keywave has the limits. A call counts as running until the client has read
+// its result. With a [sdk.StdioTransport] or [sdk.IOTransport], bad input is treated as package
+// tool/mcp/relay describes.
 package gateway

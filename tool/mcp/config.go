@@ -62,8 +62,9 @@ type Server struct {
 	CancelWait time.Duration
 
 	// Scope says who shares the state of the server. With a Scope, calls also claim a key below
-	// "server/", and those without a rule claim the local paths in their arguments. A tool that
-	// makes such calls should therefore be exclusive or have MakesCalls.
+	// "server/", and those without a rule claim the local paths in their arguments, but not the
+	// files below them. A tool that makes such calls should therefore be exclusive or have
+	// MakesCalls.
 	//
 	// If it is empty, calls claim only what the other fields declare. The gateway and keywave's
 	// commands then use [ScopeMachine].

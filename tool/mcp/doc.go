@@ -31,7 +31,7 @@
 //
 // # Configurations
 //
-// [ReadConfigIn] reads the files of these clients, in UTF-8 or UTF-16, up to 16 MiB:
+// [ReadConfigIn] reads the files of these clients, in UTF-8 or UTF-16:
 //
 //	client           variables                      turned off by
 //	Claude           ${X}, ${X:-default}            permissions.deny, disabledMcpjsonServers,
@@ -53,6 +53,9 @@
 // ${input:api-key} is the variable API_KEY, or else the input's default. $X is replaced only in a
 // file of Gemini CLI, such as one in a folder .gemini.
 //
+// In an envFile, a quoted value that begins like C:\a, .\a or \\host keeps all its backslashes. In
+// other double quotes, \n, \r, \\, \$ and quotes are escapes, and other backslashes stay.
+//
 // # Servers that fail
 //
 // A connection begins with initialize, which old servers need. After HTTP 400, 404 or 405, SSE is
@@ -61,7 +64,12 @@
 //
 // If the process of a server ends, the Client starts it again after a pause. Until then, calls of
 // its tools fail. A call that can have run is never repeated: if the connection ends meanwhile, its
-// result says that it may have had an effect. If a result has more than 16 MB, only its call fails.
+// result says that it may have had an effect. If a result is too large, only its call fails.
+// MCP.md in harness/cmd/keywave has the limits.
+//
+// If a server answers input_required, the Client repeats the call. If its list of tools does not
+// end, the tools named so far are used, and [Server.Log] gets a warning. That is the case after ten
+// pages without a new tool, or at the limit for tools.
 //
 // A server can go on with a call after a cancel, a timeout or a lost connection. Set
 // [Server.CancelWait], so that the next call does not overlap the rest of it.

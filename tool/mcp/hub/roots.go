@@ -24,14 +24,22 @@ func (s *session) checkDiscover() error {
 	for _, server := range s.Servers {
 		info := s.upstream.Info(server.Name)
 		if info == nil || info.ProtocolVersion < sessionless {
-			const format = "the server %q gets the client's roots only after initialize: " +
-				"let the client fall back to that, or %s"
-			message := fmt.Sprintf(format, server.Name, useRelay)
-			return &jsonrpc.Error{Code: jsonrpc.CodeMethodNotFound, Message: message}
+			return s.needsInitialize(server.Name)
 		}
 	}
 	s.roots.allow() // a call in which a server asks for them now fails at once
 	return nil
+}
+
+// needsInitialize also informs the user, because clients do not show why server/discover has failed.
+func (s *session) needsInitialize(server string) error {
+	const format = "server %q gets the client's roots only after initialize: " +
+		"if the client cannot fall back to that, %s"
+	message := fmt.Sprintf(format, server, useRelay)
+	if s.Inform != nil {
+		s.Inform(message)
+	}
+	return &jsonrpc.Error{Code: jsonrpc.CodeMethodNotFound, Message: message}
 }
 
 // A rootSource asks the client for its roots whenever a server asks.

@@ -1,12 +1,3 @@
-// Package relay stands between an MCP client and one server, and holds a tool call back while an
-// earlier one uses the same thing. It is the command keywave mcp:
-//
-//	config := relay.Config{Command: []string{"mcp-server-filesystem", "."}}
-//	err := relay.Run(ctx, config, os.Stdin, os.Stdout)
-//
-// Messages are passed on byte for byte, so the relay works with methods, members and versions of
-// the protocol that it does not know. Calls also wait for those of the user's other processes; see
-// package exec/machine. MCP.md in harness/cmd/keywave has the rules and the limits.
 package relay
 
 import (

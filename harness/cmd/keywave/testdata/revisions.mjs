@@ -75,9 +75,10 @@ async function callAll(client, transport) {
 
 async function compare(keywave, dir, withArray) {
 	const url = await listen(withArray);
-	const config = `${dir}/mcp.json`;
+	const config = `${dir}/${withArray}.json`;
 	writeFileSync(config, JSON.stringify({mcpServers: {s: {url}}}));
 	const local = [process.execPath, process.argv[1], withArray ? "array" : "plain"];
+	const lines = [];
 	for (const [client, {make, Stdio, HTTP}] of Object.entries(clients)) {
 		const through = (...args) => new Stdio({command: keywave, args: ["mcp", ...args], env: process.env});
 		const forms = {
@@ -88,16 +89,17 @@ async function compare(keywave, dir, withArray) {
 		};
 		for (const [form, transport] of Object.entries(forms)) {
 			const outcome = await callAll(make(), transport);
-			console.log(JSON.stringify({client, withArray, form, ...outcome}));
+			lines.push(JSON.stringify({client, withArray, form, ...outcome}));
 		}
 	}
+	return lines;
 }
 
 const args = process.argv.slice(2);
 if (args.length === 1) {
 	serveStdio(() => newServer(args[0] === "array"));
 } else {
-	await compare(...args, false);
-	await compare(...args, true);
+	const lines = await Promise.all([compare(...args, false), compare(...args, true)]);
+	writeFileSync(1, lines.flat().join("\n"));
 	process.exit(0); // the servers over HTTP still listen
 }
