@@ -2,10 +2,8 @@ package harness
 
 import (
 	"context"
-	"crypto/sha256"
-	"fmt"
-	"sync"
 
+	"github.com/keywave-go/keywave/harness/internal/hooks"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -13,46 +11,28 @@ import (
 // newPipeline returns the pipeline of the host, with the agent's observer and session.
 func (a *Agent) newPipeline() *tool.Pipeline {
 	host := a.config.Pipeline
-	if host == nil {
-		return &tool.Pipeline{Observe: a.observe}
-	}
-	p := &tool.Pipeline{
-		Policy:          host.Policy,
-		Approve:         host.Approve,
-		AskWhen:         host.AskWhen,
-		Session:         host.Session,
-		SkipDependents:  host.SkipDependents,
-		RepairArguments: host.RepairArguments,
-		Middleware:      host.Middleware,
-		Review:          host.Review,
-		Budget:          host.Budget,
-		Observe:         a.observe,
-	}
-	if host.Policy == nil || host.Session != nil {
+	p := hooks.Copy(host)
+	p.Observe = a.observe
+	if p.Policy == nil || p.Session != nil {
 		return p
 	}
-	grants := readGrants(a.log)
-	p.Session = func(context.Context) *tool.Session { return &grants.session }
+	grants := hooks.NewGrants(readGrants(a.log))
+	p.Session = func(context.Context) *tool.Session { return &grants.Session }
 	p.Policy = func(ctx context.Context, c *tool.Invocation) (tool.Verdict, error) {
 		verdict, err := host.Policy(ctx, c)
 		if verdict.Action == tool.Ask {
-			grants.restore(grant{a.fingerprint(c.Tool), verdict.Scope}, c.Tool)
+			grants.Restore(hooks.Grant{Fingerprint: a.fingerprint(c.Tool), Scope: verdict.Scope}, c.Tool)
 		}
 		return verdict, err
 	}
 	return p
 }
 
-// A grant is what a person has allowed with "always".
-type grant struct{ fingerprint, scope string }
-
-// fingerprint identifies a tool across processes. Its name is not enough: a server can redefine
-// the tool, and in another directory the same definition reaches other files.
+// fingerprint identifies a tool in the directory of the session.
 func (a *Agent) fingerprint(t *tool.Tool) string {
 	dir := ""
 	a.log.View(func(v *session.View) { dir = v.Dir })
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %s", dir, t.Name, t.Description, t.Parameters))
-	return fmt.Sprintf("%x", sum[:16])
+	return hooks.Fingerprint(dir, t)
 }
 
 // describeAnswer fills in the record of an answer. If the host has a session of its own, the host
@@ -68,41 +48,24 @@ func (a *Agent) describeAnswer(record *session.Event, e tool.Event) {
 	}
 }
 
-// loggedGrants restores the grants in a log. Each is restored at its first use, because its tool
-// may not be known before: it can come later, or be one that only programs call.
-type loggedGrants struct {
-	session tool.Session
-
-	mu     sync.Mutex
-	unused map[grant]bool
-}
-
-func readGrants(log *session.Log) *loggedGrants {
-	g := &loggedGrants{unused: map[grant]bool{}}
+// readGrants returns what has been allowed with "always" in a log.
+func readGrants(log *session.Log) (grants []hooks.Grant) {
 	log.View(func(v *session.View) {
 		for _, t := range v.Turns {
 			for _, s := range t.Steps {
-				g.read(s.Calls)
+				grants = appendGrants(grants, s.Calls)
 			}
 		}
 	})
-	return g
+	return grants
 }
 
-func (g *loggedGrants) read(calls []*session.Call) {
+func appendGrants(grants []hooks.Grant, calls []*session.Call) []hooks.Grant {
 	for _, c := range calls {
 		if c.Allowed && c.Always {
-			g.unused[grant{c.Fingerprint, c.Scope}] = true
+			grants = append(grants, hooks.Grant{Fingerprint: c.Fingerprint, Scope: c.Scope})
 		}
-		g.read(c.Calls)
+		grants = appendGrants(grants, c.Calls)
 	}
-}
-
-func (g *loggedGrants) restore(key grant, t *tool.Tool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.unused[key] {
-		delete(g.unused, key)
-		g.session.Allow(t, key.scope)
-	}
+	return grants
 }
