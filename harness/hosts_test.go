@@ -15,6 +15,8 @@ import (
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/internal/storetest"
+	"github.com/keywave-go/keywave/harness/service"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
@@ -32,6 +34,11 @@ func forEachHost(t *testing.T, scenario func(t *testing.T, s *shop, begin func()
 	for name, begin := range map[string]func(*testing.T, *shop) host{
 		"Resume": func(_ *testing.T, s *shop) host { return &resumed{shop: s} },
 		"Agent":  func(t *testing.T, s *shop) host { return &logged{shop: s, log: openLog(t, new(records))} },
+		"Service": func(t *testing.T, s *shop) host {
+			svc, err := service.New(s.pipeline, s.tools, new(storetest.Memory), s.options...)
+			require.NoError(t, err)
+			return served{svc}
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -106,6 +113,26 @@ func (c *logged) questions() (ids []string) {
 			ids = append(ids, q.ID)
 		}
 	})
+	return ids
+}
+
+type served struct{ *service.Service }
+
+func (c served) run(ctx context.Context, calls []tool.Call) error {
+	_, err := c.Run(ctx, "chat", calls)
+	return err
+}
+
+func (c served) answer(ctx context.Context, question string, a tool.Answer) error {
+	_, err := c.Answer(ctx, "chat", question, a)
+	return err
+}
+
+func (c served) questions() (ids []string) {
+	open, _ := c.Questions(north, "chat")
+	for _, q := range open {
+		ids = append(ids, q.ID)
+	}
 	return ids
 }
 

@@ -17,7 +17,8 @@ import (
 // returns it to postpone a question. That call and the later calls that must follow it get the code
 // [Pending], and the others finish. [Pipeline.Run] then returns all results and ErrPending, and
 // holds nothing. Store the calls and the results, only then show the questions, and go on with
-// [Pipeline.Resume]. Unrelated calls pass a pending one under every [AskWhen] and limit.
+// [Pipeline.Resume], or leave all that to package harness/service. Unrelated calls pass a pending
+// one under every [AskWhen] and limit.
 //
 // A call that a body makes, such as that of a program, cannot be postponed, because the body cannot
 // be stored. It ends with [ApprovalUnavailable]. A body that runs a message with a Pipeline of its

@@ -47,13 +47,11 @@ type Resumption struct {
 	Take func(ctx context.Context, interrupted []Result) error
 }
 
-// Resume is for hosts that store paused messages themselves. Package harness/service does that for
-// you, also with double clicks, clients that hang up, and processes that die.
-//
 // Resume runs the pending calls of a message, and returns the results of all its calls as
 // [Pipeline.Run] does. If some are pending again, the error is [ErrPending]. If it returns no
 // results, as with [ErrNoQuestion] or an error of Take, nothing has run. An answer that comes while
-// the message is taken for another question gets [exec.ErrBusy]: read the results again later.
+// the message is taken for another question gets [exec.ErrBusy]: read the results again later,
+// but not forever, because that process may have died.
 // Store any results that Resume returns, also with an error and if ctx is done. Results with the
 // code [Pending] are not for the model.
 //
@@ -68,6 +66,12 @@ type Resumption struct {
 //
 // Calls that had finished keep their results, so Review and Budget have seen them before the
 // pending ones. [Spec.Timeout] counts from Resume. Other sessions may have changed anything meanwhile.
+//
+// To give a message up, replace each pending result with an error that says that the call did not
+// run, and store the results as Take does before the model gets them.
+//
+// Package harness/service does all this for you, also with clients that hang up and processes
+// that die.
 func (p *Pipeline) Resume(ctx context.Context, t Tools, r Resumption, opts ...exec.Option) ([]Result, error) {
 	l, err := p.Open(ctx, t, opts...)
 	if err != nil {

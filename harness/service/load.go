@@ -1,0 +1,110 @@
+package service
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/harness/internal/hooks"
+)
+
+// maxName bounds the IDs of conversations and tenants, in bytes, so that both fit into an index.
+const maxName = 1000
+
+// A key names a conversation in a store.
+type key struct{ tenant, conversation string }
+
+// A requestKey finds the request of a Service in the context of its hooks and bodies.
+type requestKey struct{ service *Service }
+
+// CallScoped makes [exec.Detach] hide the request, so that detached work can use the conversation.
+func (requestKey) CallScoped() {}
+
+func (s *Service) requestOf(ctx context.Context) *request {
+	r, _ := ctx.Value(requestKey{s}).(*request)
+	return r
+}
+
+// serve loads a conversation and calls work, which can acquire it.
+func (s *Service) serve(ctx context.Context, conversation string, work func(context.Context, *request) (Message, error)) (Message, error) {
+	for {
+		r, err := s.load(ctx, conversation)
+		if err != nil {
+			return Message{}, err
+		}
+		workCtx, stop := r.context(context.WithValue(ctx, requestKey{s}, r))
+		message, err := work(workCtx, r)
+		stop()
+		// Another request can have written between load and acquire. Then nothing has run, and
+		// work must decide again from what that request has left.
+		lostRace := errors.Is(err, errTaken) && !r.acquired()
+		if !lostRace {
+			return message, err
+		}
+	}
+}
+
+// load returns a request for a conversation, as soon as no other request holds its lease.
+func (s *Service) load(ctx context.Context, conversation string) (*request, error) {
+	k, err := s.keyOf(ctx, conversation)
+	if err != nil {
+		return nil, err
+	}
+	r := &request{id: rand.Text(), store: s.store, key: k, outer: s.requestOf(ctx), mu: make(mutex, 1)}
+	for outer := r.outer; outer != nil; outer = outer.outer {
+		if outer.key == k && outer.holdsLease() {
+			return nil, errors.New("a tool or a hook cannot use its own conversation, which waits for it")
+		}
+	}
+	for ctx.Err() == nil {
+		r.state, r.version, err = r.read(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if time.Now().After(r.state.LeasedUntil) {
+			r.grants = hooks.NewGrants(r.state.Always)
+			return r, nil
+		}
+		select {
+		case <-time.After(pollInterval):
+		case <-ctx.Done():
+		}
+	}
+	return nil, context.Cause(ctx)
+}
+
+// keyOf returns the key of a conversation in the tenant of ctx.
+func (s *Service) keyOf(ctx context.Context, conversation string) (key, error) {
+	if conversation == "" {
+		return key{}, errors.New("the ID of the conversation is empty")
+	}
+	// Only a lane can read the options. This one has no calls.
+	probe := &tenantProbe{Context: ctx}
+	lane, err := exec.NewLane(probe, s.options...)
+	if err != nil {
+		return key{}, err
+	}
+	lane.Close()
+	if err := lane.Wait(); err != nil {
+		return key{}, err
+	}
+	for _, name := range []string{probe.tenant, conversation} {
+		if len(name) > maxName || !utf8.ValidString(name) || strings.ContainsRune(name, 0) {
+			return key{}, fmt.Errorf("the ID %.40q must be text of up to %d bytes", name, maxName)
+		}
+	}
+	return key{probe.tenant, conversation}, nil
+}
+
+// A tenantProbe learns the tenant of the lane that exec.NewLane makes with it.
+type tenantProbe struct {
+	context.Context
+	tenant string
+}
+
+func (p *tenantProbe) LaneScope(_ bool, tenant string) { p.tenant = tenant }
