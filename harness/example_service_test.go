@@ -2,11 +2,9 @@ package harness_test
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"log"
-	"sync"
+	"sync/atomic"
 
 	"golang.org/x/sync/semaphore"
 
@@ -18,9 +16,10 @@ import (
 
 // A user is what the authentication of a service puts into the context of a request.
 type user struct {
-	tenant  string
-	dir     string
-	session *tool.Session // one for each conversation
+	tenant    string
+	dir       string
+	session   *tool.Session // one for each conversation
+	callsLeft *atomic.Int64
 }
 
 type userKey struct{}
@@ -30,34 +29,8 @@ func userOf(ctx context.Context) user {
 	return u
 }
 
-// A messageRow stands for a row in the database of the service.
-type messageRow struct {
-	mu      sync.Mutex
-	results []byte // JSON
-	version int
-}
-
-func (r *messageRow) load() (results []tool.Result, version int, err error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	err = json.Unmarshal(r.results, &results)
-	return results, r.version, err
-}
-
-// save is UPDATE messages SET results = $1, version = version + 1 WHERE id = $2 AND version = $3.
-func (r *messageRow) save(results []tool.Result, version int) (err error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.version != version {
-		return errors.New("another replica has taken the message")
-	}
-	r.version++
-	r.results, err = json.Marshal(results)
-	return err
-}
-
-// A service with a loop of its own needs no agent for tenants and late approvals.
-func Example_serviceWithItsOwnLoop() {
+// Each tenant may make two calls, and the third one of north is refused.
+func Example_tenantsWithAQuota() {
 	type order struct{ ID string }
 	refund, err := tool.New(tool.Spec[order, string]{
 		Name:     "refund",
@@ -74,59 +47,38 @@ func Example_serviceWithItsOwnLoop() {
 	options := []exec.Option{
 		exec.In(exec.NewDomain()),
 		exec.Tenant(func(ctx context.Context) (string, error) { return userOf(ctx).tenant, nil }),
-		exec.StrictNesting(),
-		exec.Group(semaphore.NewWeighted(4), "refund"),
+		exec.StrictNesting(),                           // optional: see "Sub-agents"
+		exec.Group(semaphore.NewWeighted(4), "refund"), // optional: four refunds at once
+	}
+	quota := func(next tool.Handler) tool.Handler {
+		return func(ctx context.Context, c *tool.Invocation) (tool.Result, error) {
+			left := userOf(ctx).callsLeft.Add(-1)
+			if left < 0 {
+				return tool.Result{Code: tool.Denied, Content: tool.Text("No calls are left.").Content}, nil
+			}
+			return next(ctx, c)
+		}
 	}
 	pipeline := &tool.Pipeline{
-		Session: func(ctx context.Context) *tool.Session { return userOf(ctx).session },
-		Policy: func(_ context.Context, c *tool.Invocation) (tool.Verdict, error) {
-			if c.Call.Name == "refund" {
-				return tool.Verdict{Action: tool.Ask}, nil
-			}
-			return tool.Verdict{Action: tool.Allow}, nil
-		},
-		Approve: func(context.Context, tool.Question) (tool.Answer, error) {
-			return tool.Answer{}, tool.ErrPending
-		},
+		Session:    func(ctx context.Context) *tool.Session { return userOf(ctx).session },
+		Middleware: []tool.Middleware{quota},
 	}
 
-	// The first request.
-	ctx := context.WithValue(context.Background(), userKey{}, user{tenant: "north", session: new(tool.Session)})
-	calls := []tool.Call{{Name: "refund", Arguments: `{"ID":"1"}`}}
-	var row messageRow
-	results, err := pipeline.Run(ctx, tools, calls, options...)
-	if errors.Is(err, tool.ErrPending) {
-		err = row.save(results, 0)
-	}
+	north := user{tenant: "north", session: new(tool.Session), callsLeft: new(atomic.Int64)}
+	north.callsLeft.Store(2)
+	ctx := context.WithValue(context.Background(), userKey{}, north)
+	call := tool.Call{Name: "refund", Arguments: `{"ID":"1"}`}
+	results, err := pipeline.Run(ctx, tools, []tool.Call{call, call, call}, options...)
 	if err != nil {
 		log.Fatal(err)
 	}
-	fmt.Println(results[0].Code)
-	questionID := results[0].Pending.Question
-
-	// The answer comes hours later, and possibly to another process.
-	stored, version, err := row.load()
-	if err != nil {
-		log.Fatal(err)
+	for _, result := range results {
+		fmt.Println(result.Text())
 	}
-	results, err = pipeline.Resume(ctx, tools, tool.Resumption{
-		Calls:   calls,
-		Results: stored,
-		Answers: map[string]tool.Answer{questionID: {Allow: true}},
-		Take: func(_ context.Context, interrupted []tool.Result) error {
-			return row.save(interrupted, version) // fails if the row has changed since it was loaded
-		},
-	}, options...)
-	if results != nil {
-		err = errors.Join(err, row.save(results, version+1))
-	}
-	if err != nil {
-		log.Fatal(err)
-	}
-	fmt.Println(results[0].Text())
 	// Output:
-	// PENDING
 	// refunded 1
+	// refunded 1
+	// No calls are left.
 }
 
 // Two sessions in different directories claim the same key when they mean the same file.

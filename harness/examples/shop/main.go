@@ -16,6 +16,7 @@ import (
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/examples/shop/internal/login"
 	"github.com/keywave-go/keywave/harness/postgres"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -50,7 +51,7 @@ func run(ctx context.Context) error {
 		Tools:    tools,
 		Pipeline: &tool.Pipeline{Policy: askAboutRefunds, Approve: answerLater},
 		Domain:   exec.NewDomain(),
-		Options:  []exec.Option{exec.Tenant(tenantOf), exec.StrictNesting()},
+		Options:  []exec.Option{exec.Tenant(login.Tenant), exec.StrictNesting()},
 	}
 	lead := sessionsIn(*dir)
 	if url := os.Getenv("SHOP_POSTGRES"); url != "" {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/examples/shop/internal/login"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -39,9 +40,9 @@ func sessionsIn(dir string) leadFunc {
 func (s *service) routes() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", showUsage)
-	mux.Handle("POST /{tenant}/{session}", withTenant(s.ask))
-	mux.Handle("POST /{tenant}/{session}/{question}", withTenant(s.answer))
-	mux.Handle("GET /{tenant}/{session}", withTenant(s.listQuestions))
+	mux.Handle("POST /{tenant}/{session}", login.FromPath(s.ask))
+	mux.Handle("POST /{tenant}/{session}/{question}", login.FromPath(s.answer))
+	mux.Handle("GET /{tenant}/{session}", login.FromPath(s.listQuestions))
 	return http.NewCrossOriginProtection().Handler(http.MaxBytesHandler(mux, 64<<10))
 }
 

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
@@ -19,6 +18,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/keywave-go/keywave/harness/examples/shop/internal/login"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -236,7 +236,7 @@ func TestBadRequests(t *testing.T) {
 }
 
 func TestStoreRefusesAToolThatClaimsOnlyTheOrder(t *testing.T) {
-	ctx := context.WithValue(t.Context(), tenantKey{}, "north")
+	ctx := login.WithTenant(t.Context(), "north")
 	store, err := openStore(ctx, filepath.Join(t.TempDir(), "shop.db"))
 	require.NoError(t, err)
 	defer store.db.Close()

@@ -9,6 +9,7 @@ import (
 	_ "modernc.org/sqlite"
 
 	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/harness/examples/shop/internal/login"
 	"github.com/keywave-go/keywave/plan"
 )
 
@@ -73,7 +74,7 @@ func (s *store) read(ctx context.Context, key, query string, id int, columns ...
 	if err := exec.CheckClaims(ctx, plan.Reads(key)); err != nil {
 		return err
 	}
-	tenant, err := tenantOf(ctx)
+	tenant, err := login.Tenant(ctx)
 	if err != nil {
 		return err
 	}
@@ -88,7 +89,7 @@ func (s *store) write(ctx context.Context, key, query string, id, value int) err
 	if err := exec.CheckClaims(ctx, plan.Writes(key)); err != nil {
 		return err
 	}
-	tenant, err := tenantOf(ctx)
+	tenant, err := login.Tenant(ctx)
 	if err != nil {
 		return err
 	}
