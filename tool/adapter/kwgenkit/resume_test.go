@@ -35,7 +35,7 @@ func resumer(responds bool) scenario.Resumer {
 				}
 				return &ai.ModelResponse{Request: req, Message: ai.NewModelTextMessage("Done.")}, nil
 			})
-		edit := genkit.DefineTool(g, "edit", "", func(ctx *ai.ToolContext, in scenario.Args) (string, error) {
+		var edit ai.Tool = genkit.DefineTool(g, "edit", "", func(ctx *ai.ToolContext, in scenario.Args) (string, error) {
 			text, err := body(ctx, "edit", in)
 			if errors.Is(err, scenario.ErrAgain) {
 				return "", ctx.Interrupt(nil)
