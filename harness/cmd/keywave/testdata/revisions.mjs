@@ -1,9 +1,10 @@
-// With the argument "plain" or "array", this is an official TypeScript server on standard input and
-// output. With the command keywave and a folder, official clients of two revisions of MCP use such
-// a server, directly and through each form of keywave mcp. It prints JSON for each connection.
+// Official TypeScript clients of two revisions of MCP use an official server, directly and through
+// each form of keywave mcp. The arguments are the test binary and a folder. Each connection prints
+// a line of JSON.
 import {once} from "node:events";
 import {writeFileSync} from "node:fs";
 import {createServer} from "node:http";
+import {createServer as createSocketServer} from "node:net";
 import {buffer} from "node:stream/consumers";
 import * as v2 from "@modelcontextprotocol/client";
 import {StdioClientTransport as Stdio2} from "@modelcontextprotocol/client/stdio";
@@ -11,7 +12,7 @@ import {Client as Client1} from "@modelcontextprotocol/sdk/client/index.js";
 import {StdioClientTransport as Stdio1} from "@modelcontextprotocol/sdk/client/stdio.js";
 import {StreamableHTTPClientTransport as HTTP1} from "@modelcontextprotocol/sdk/client/streamableHttp.js";
 import {createMcpHandler, McpServer} from "@modelcontextprotocol/server";
-import {serveStdio} from "@modelcontextprotocol/server/stdio";
+import {serveStdio, StdioServerTransport} from "@modelcontextprotocol/server/stdio";
 import {z} from "zod";
 
 function newServer(withArray) {
@@ -38,6 +39,16 @@ async function listen(withArray) {
 	});
 	await once(server.listen(0, "127.0.0.1"), "listening");
 	return `http://127.0.0.1:${server.address().port}/`;
+}
+
+// listenForLines returns the command of a local server. It only leads back to this process, because
+// starting node for each connection would take most of the test's time.
+async function listenForLines(keywave, withArray) {
+	const server = createSocketServer(socket => {
+		serveStdio(() => newServer(withArray), {transport: new StdioServerTransport(socket, socket)});
+	});
+	await once(server.listen(0, "127.0.0.1"), "listening");
+	return [keywave, "mock-mcp-server", `127.0.0.1:${server.address().port}`];
 }
 
 const info = {name: "c", version: "1"};
@@ -75,10 +86,9 @@ async function callAll(client, transport) {
 
 async function compare(keywave, dir, withArray) {
 	const url = await listen(withArray);
-	const config = `${dir}/${withArray}.json`;
+	const config = `${dir}/mcp.json`;
 	writeFileSync(config, JSON.stringify({mcpServers: {s: {url}}}));
-	const local = [process.execPath, process.argv[1], withArray ? "array" : "plain"];
-	const lines = [];
+	const local = await listenForLines(keywave, withArray);
 	for (const [client, {make, Stdio, HTTP}] of Object.entries(clients)) {
 		const through = (...args) => new Stdio({command: keywave, args: ["mcp", ...args], env: process.env});
 		const forms = {
@@ -89,17 +99,12 @@ async function compare(keywave, dir, withArray) {
 		};
 		for (const [form, transport] of Object.entries(forms)) {
 			const outcome = await callAll(make(), transport);
-			lines.push(JSON.stringify({client, withArray, form, ...outcome}));
+			console.log(JSON.stringify({client, withArray, form, ...outcome}));
 		}
 	}
-	return lines;
 }
 
-const args = process.argv.slice(2);
-if (args.length === 1) {
-	serveStdio(() => newServer(args[0] === "array"));
-} else {
-	const lines = await Promise.all([compare(...args, false), compare(...args, true)]);
-	writeFileSync(1, lines.flat().join("\n"));
-	process.exit(0); // the servers over HTTP still listen
-}
+const [keywave, dir] = process.argv.slice(2);
+await compare(keywave, dir, false);
+await compare(keywave, dir, true);
+process.stdout.write("", () => process.exit(0)); // the servers still listen
