@@ -61,3 +61,10 @@ func TestReadFile(t *testing.T) {
 	_, err = read(clean + strings.Repeat(" ", 4<<20))
 	assert.ErrorIs(t, err, text.ErrTooLarge)
 }
+
+func TestRulesThatTheParserCannotAffordAreRefused(t *testing.T) {
+	_, err := rules.Parse([]byte(strings.Repeat("[", 1000)))
+	assert.ErrorContains(t, err, "100 levels")
+	_, err = rules.Parse([]byte("[" + strings.Repeat("0,", 500_001) + "]"))
+	assert.ErrorContains(t, err, "values")
+}

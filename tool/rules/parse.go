@@ -10,6 +10,7 @@ import (
 	strict "github.com/go-json-experiment/json"
 	"github.com/tailscale/hujson"
 
+	"github.com/keywave-go/keywave/tool/internal/shape"
 	"github.com/keywave-go/keywave/tool/text"
 )
 
@@ -29,11 +30,14 @@ func ReadFile(path string) (Rules, error) {
 }
 
 // Parse reads rules in JSON, in UTF-8 or UTF-16. It allows comments and trailing commas, and
-// refuses names that it does not know.
+// refuses names that it does not know, more than 100 levels, and more than 500,000 values.
 func Parse(data []byte) (Rules, error) {
 	data, err := text.ReadAll(bytes.NewReader(data), int64(len(data)))
 	if err == nil && len(bytes.TrimSpace(data)) == 0 {
 		err = errors.New("the text is empty: write {} for no rules")
+	}
+	if err == nil {
+		err = shape.CheckJSON(data)
 	}
 	if err == nil {
 		data, err = hujson.Standardize(append(data, '\n')) // a comment needs the end of its line
