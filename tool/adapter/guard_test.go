@@ -207,7 +207,7 @@ func TestOrderForgetsFinishedCalls(t *testing.T) {
 		return ctx, func(adapter.Event) {}
 	}
 	order := guardOf(t, adapter.Config{Observer: observer}).NewOrder()
-	const calls = 4000
+	const calls = 16000 // enough to hide what the gate keeps of its last calls
 	heap() // pools are emptied only by the second collection
 	before := heap()
 	for range calls / 2 {

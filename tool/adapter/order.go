@@ -50,6 +50,7 @@ type place struct {
 	call       atomic.Pointer[Call]           // the gate can classify it while the arguments are replaced
 	classified atomic.Pointer[classification] // the last one, or nil
 	sharedID   bool
+	arguments  string // in canonical form; indexByArguments sets it at its first use
 }
 
 // NewOrder returns an Order without calls.
@@ -122,15 +123,10 @@ func (o *Order) take(c Call) *place {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	i := slices.IndexFunc(o.expected, func(p *place) bool {
-		e := p.call.Load()
-		return *e == c || c.ID != "" && e.ID == c.ID && !p.sharedID
+		return c.ID != "" && p.call.Load().ID == c.ID && !p.sharedID
 	})
 	if i < 0 {
-		i = slices.IndexFunc(o.expected, func(p *place) bool {
-			e := p.call.Load()
-			idFits := e.ID == c.ID || e.ID == "" || c.ID == ""
-			return idFits && e.Name == c.Name && canonical.Equal(e.Arguments, c.Arguments)
-		})
+		i = o.indexByArguments(c)
 	}
 	if i < 0 {
 		return nil
@@ -138,6 +134,27 @@ func (o *Order) take(c Call) *place {
 	p := o.expected[i]
 	o.expected = slices.Delete(o.expected, i, i+1)
 	return p
+}
+
+// indexByArguments returns the first expected place with the name and the arguments of c, or -1.
+// One with the same id comes before one where a side has none.
+func (o *Order) indexByArguments(c Call) int {
+	arguments := canonical.Arguments(c.Arguments)
+	withoutID := -1
+	for i, p := range o.expected {
+		e := p.call.Load()
+		if p.arguments == "" {
+			p.arguments = canonical.Arguments(e.Arguments)
+		}
+		switch {
+		case e.Name != c.Name || p.arguments != arguments:
+		case e.ID == c.ID:
+			return i
+		case withoutID < 0 && (e.ID == "" || c.ID == ""):
+			withoutID = i
+		}
+	}
+	return withoutID
 }
 
 // Run waits for the turn of c, and calls body. It returns the error of body, except [ErrResult], or

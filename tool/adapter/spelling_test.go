@@ -44,3 +44,16 @@ func TestArgumentsThatAreEncodedAgainKeepTheirPlace(t *testing.T) {
 		})
 	}
 }
+
+func TestEqualCallsTakeTheirPlacesInOrderWhateverTheirSpelling(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		guard, err := adapter.New(adapter.Config{})
+		require.NoError(t, err)
+		order := guard.NewOrder()
+		compact := adapter.Call{Name: "add", Arguments: `{"list":"a"}`}
+		order.Expect(adapter.Call{Name: "add", Arguments: `{"list": "a"}`}, compact)
+		for range 2 {
+			assert.NoError(t, order.Run(t.Context(), compact, func(context.Context) error { return nil }))
+		}
+	})
+}
