@@ -9,7 +9,9 @@
 //	message, err := svc.Answer(ctx, conversation, questions[0].ID, tool.Answer{Allow: true})
 //
 // The store has the last message of each conversation, and what was allowed with "always". The
-// conversation with the model is yours to keep.
+// conversation with the model is yours to keep. Store calls there before you pass them to Run, with
+// IDs that are unique in the conversation, and add results by those IDs. Begin each message of the
+// user with [Service.Cancel], and add its results too. A call that still has none has not run.
 //
 // # Requests at the same time
 //
@@ -23,7 +25,8 @@
 // # Clients that hang up
 //
 // Once a request has begun to work, cancelling its context does not stop it, but a deadline does.
-// Its results are stored, and [Service.Last] returns them until the next Run.
+// Its results are stored, and [Service.Last] returns them until the next Run. A tool or an Approve
+// that hangs holds its conversation, so set [tool.Spec.RunTimeout] or a deadline.
 //
 // # Processes that die
 //

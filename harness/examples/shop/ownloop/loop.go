@@ -11,15 +11,30 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
-type loop struct{ svc *service.Service }
+type loop struct {
+	svc     *service.Service
+	history history
+}
+
+// A reply has the open questions, or else the results of all calls of the conversation.
+type reply struct {
+	Questions []service.Question `json:"questions,omitempty"`
+	Results   []string           `json:"results,omitempty"`
+}
 
 // ask takes a message of the user.
 func (l loop) ask(ctx context.Context, conversation, text string) (reply, error) {
-	earlier, err := l.svc.Cancel(ctx, conversation) // closes the questions that are still open
+	earlier, err := l.svc.Cancel(ctx, conversation)
 	if err != nil {
 		return reply{}, err
 	}
-	calls := standInModel(earlier, text)
+	if err := l.history.addResults(ctx, conversation, earlier); err != nil {
+		return reply{}, err
+	}
+	calls, err := l.askModel(ctx, conversation, text) // stores the calls in the history
+	if err != nil {
+		return reply{}, err
+	}
 	message, err := l.svc.Run(ctx, conversation, calls)
 	return l.goOn(ctx, conversation, message, err)
 }
@@ -30,39 +45,37 @@ func (l loop) answer(ctx context.Context, conversation, question string, a tool.
 	return l.goOn(ctx, conversation, message, err)
 }
 
-// goOn returns the open questions, or the results. A real loop gives those to the model.
-func (l loop) goOn(ctx context.Context, conversation string, m service.Message, err error) (reply, error) {
-	if errors.Is(err, tool.ErrPending) {
-		questions, err := l.svc.Questions(ctx, conversation)
-		return reply{Questions: questions}, err
-	}
-	return reply{Results: texts(m)}, err
-}
-
 // last is for a client that has lost its reply.
 func (l loop) last(ctx context.Context, conversation string) (reply, error) {
 	message, err := l.svc.Last(ctx, conversation)
 	return l.goOn(ctx, conversation, message, err)
 }
 
-type reply struct {
-	Results   []string           `json:"results,omitempty"`
-	Questions []service.Question `json:"questions,omitempty"`
-}
-
-func texts(m service.Message) (all []string) {
-	for _, result := range m.Results {
-		all = append(all, result.Text())
+// goOn takes what the service has returned. With the results, a real loop asks the model again.
+func (l loop) goOn(ctx context.Context, conversation string, m service.Message, err error) (reply, error) {
+	if errors.Is(err, tool.ErrPending) {
+		questions, err := l.svc.Questions(ctx, conversation)
+		return reply{Questions: questions}, err
 	}
-	return all
+	if err != nil {
+		return reply{}, err
+	}
+	if err := l.history.addResults(ctx, conversation, m); err != nil {
+		return reply{}, err
+	}
+	results, err := l.history.read(ctx, conversation)
+	return reply{Results: results}, err
 }
 
-// standInModel turns a text such as "refund 1, close 1" into calls. A real model needs your
-// history of the conversation. If that ends with the calls of the earlier message, add its results.
-func standInModel(_ service.Message, text string) (calls []tool.Call) {
+// askModel stands for a request to the model. It turns a text such as "refund 1, close 1" into calls.
+func (l loop) askModel(ctx context.Context, conversation, text string) (calls []tool.Call, err error) {
+	seen, err := l.history.read(ctx, conversation)
+	if err != nil {
+		return nil, err
+	}
 	for part := range strings.SplitSeq(text, ",") {
 		name, id, _ := strings.Cut(strings.TrimSpace(part), " ")
 		calls = append(calls, tool.Call{ID: rand.Text(), Name: name, Arguments: fmt.Sprintf(`{"id": %s}`, id)})
 	}
-	return calls
+	return calls, l.history.addCalls(ctx, conversation, len(seen), calls)
 }

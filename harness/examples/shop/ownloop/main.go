@@ -54,6 +54,10 @@ func run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	history, err := openHistory(ctx, db)
+	if err != nil {
+		return err
+	}
 
 	store, err := service.NewSQLStore(ctx, db)
 	if err != nil {
@@ -70,6 +74,6 @@ func run(ctx context.Context) error {
 		return err
 	}
 	fmt.Printf("Listening on http://%s\n", listener.Addr())
-	server := &http.Server{Handler: routes(loop{svc}), ReadTimeout: time.Minute}
+	server := &http.Server{Handler: routes(loop{svc, history}), ReadTimeout: time.Minute}
 	return server.Serve(listener)
 }

@@ -181,8 +181,9 @@ func TestAClientThatHangsUpLosesNoResult(t *testing.T) {
 		require.Zero(t, status)
 		send(t.Context(), d.url(0, "other"), "message=close 1") // the hang-up has arrived by now
 		d.slowEnds()
-		_, out := send(t.Context(), d.url(1, "chat"), "")
-		assert.Equal(t, []string{"refund 99 in " + d.tenant + ": done", "close 99 in " + d.tenant + ": done"}, out.Results)
+		_, out := send(t.Context(), d.url(1, "chat"), "message=close 2")
+		require.Len(t, out.Results, 3)
+		assert.Equal(t, []string{"refund 99 in " + d.tenant + ": done", "close 99 in " + d.tenant + ": done"}, out.Results[:2])
 	})
 }
 
@@ -207,7 +208,8 @@ func TestAConversationGoesOnAfterAKill(t *testing.T) {
 		assert.Zero(t, d.done()["close 99"])
 
 		_, out = send(t.Context(), restarted.url+"/"+d.tenant+"/chat", "message=refund 3")
-		assert.Equal(t, []string{"refund 3 in " + d.tenant + ": done"}, out.Results, "always holds")
+		require.Len(t, out.Results, 4, "always holds")
+		assert.Equal(t, "refund 3 in "+d.tenant+": done", out.Results[3])
 	})
 }
 
