@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/harness/internal/hooks"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
@@ -30,7 +31,8 @@ type Config struct {
 
 	// Pipeline has the functions around each call. Agents can share one: each has its own line of
 	// questions, and "always" holds for the session in its log, also for later agents of that log.
-	// These ask again if the tool's description or parameters, or the log's directory, have changed.
+	// These ask again if the tool's description or parameters, the log's directory or the tenant
+	// have changed.
 	// If the Pipeline has a Session, that alone keeps the answers, and no agent restores them.
 	Pipeline *tool.Pipeline
 
@@ -84,6 +86,10 @@ type Agent struct {
 	// uncounted is how many more tokens the last request had than estimated, for example because of
 	// the instructions. Only the current turn uses it.
 	uncounted int
+
+	// tenantGrants has "always" for each tenant. It is nil if the host keeps the answers, or has no
+	// policy. Only the current turn uses it.
+	tenantGrants map[string]*hooks.Grants
 
 	mu      sync.Mutex
 	limit   int

@@ -179,6 +179,7 @@ func TestT14AlwaysStaysInItsTenant(t *testing.T) {
 		require.NoError(t, c.answer(north, c.questions()[0], tool.Answer{Allow: true, Session: true}))
 		assert.ErrorIs(t, begin().run(south, shopCalls("refund 2")), tool.ErrPending)
 		assert.NoError(t, c.run(north, shopCalls("refund 3")))
+		assert.ErrorIs(t, c.run(south, shopCalls("refund 4")), tool.ErrPending, "with the same ID")
 		assert.Equal(t, []string{"north: refund 1", "north: refund 3"}, s.ran)
 	})
 }
@@ -210,6 +211,21 @@ func TestT12AnOutageLeavesUnansweredQuestionsOpen(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestT12AQuestionStaysOpenWhileItsToolIsMissing(t *testing.T) {
+	forEachHost(t, func(t *testing.T, s *shop, begin func() host) {
+		c := begin()
+		require.ErrorIs(t, c.run(north, shopCalls("refund 1, refund 2, close 2")), tool.ErrPending)
+		open, refund := c.questions(), s.tools.Lookup("refund")
+		require.NoError(t, s.tools.Swap([]string{"refund"}))
+		require.ErrorIs(t, c.answer(north, open[0], yes), tool.ErrPending)
+		assert.Empty(t, s.ran)
+
+		require.NoError(t, s.tools.Swap(nil, refund))
+		require.NoError(t, c.answer(north, open[1], yes))
+		assert.Equal(t, []string{"north: refund 2", "north: close 2"}, s.ran)
+	})
 }
 
 // A host can keep the provider's response in a column of the type jsonb.
@@ -283,5 +299,23 @@ func TestT15NoCallPassesAPausedSubAgent(t *testing.T) {
 			require.NoError(t, inner.answer(north, inner.questions()[0], yes))
 			assert.Equal(t, []string{"north: close 2", "north: refund 1"}, s.ran)
 		}
+	})
+}
+
+// With AskFirst, the outer call is pending before the sub-agent has paused.
+func TestT15NoResumedCallPassesAPausedSubAgent(t *testing.T) {
+	forEachHost(t, func(t *testing.T, s *shop, begin func() host) {
+		s.pipeline.AskWhen = tool.AskFirst
+		outer, inner := begin(), begin()
+		require.NoError(t, s.tools.Swap(nil, newTool(t, tool.Spec[none, string]{
+			Name: "clerk", MakesCalls: true,
+			Run: func(ctx context.Context, _ none) (string, error) {
+				return "", inner.run(ctx, shopCalls("refund 1"))
+			},
+		})))
+		calls := append([]tool.Call{{Name: "clerk"}}, shopCalls("refund 2")...)
+		require.ErrorIs(t, outer.run(north, calls), tool.ErrPending)
+		require.NoError(t, outer.answer(north, outer.questions()[0], yes))
+		assert.Empty(t, s.ran)
 	})
 }

@@ -16,35 +16,62 @@ func (a *Agent) newPipeline() *tool.Pipeline {
 	if p.Policy == nil || p.Session != nil {
 		return p
 	}
-	grants := hooks.NewGrants(readGrants(a.log))
-	p.Session = func(context.Context) *tool.Session { return &grants.Session }
+	a.tenantGrants = map[string]*hooks.Grants{}
+	p.Session = func(ctx context.Context) *tool.Session { return &a.stepOf(ctx).grants.Session }
 	p.Policy = func(ctx context.Context, c *tool.Invocation) (tool.Verdict, error) {
 		verdict, err := host.Policy(ctx, c)
 		if verdict.Action == tool.Ask {
-			grants.Restore(hooks.Grant{Fingerprint: a.fingerprint(c.Tool), Scope: verdict.Scope}, c.Tool)
+			a.stepOf(ctx).restoreGrant(c.Tool, verdict.Scope)
 		}
 		return verdict, err
 	}
 	return p
 }
 
-// fingerprint identifies a tool in the directory of the session.
-func (a *Agent) fingerprint(t *tool.Tool) string {
-	dir := ""
-	a.log.View(func(v *session.View) { dir = v.Dir })
-	return hooks.Fingerprint(dir, t)
+// findGrants gives the step the grants of its tenant, unless the host keeps the answers.
+func (s *step) findGrants(ctx context.Context) (err error) {
+	if s.tenantGrants == nil {
+		return nil
+	}
+	s.tenant, err = hooks.Tenant(ctx, s.options)
+	if err != nil {
+		return err
+	}
+	if s.tenantGrants[s.tenant] == nil {
+		s.tenantGrants[s.tenant] = hooks.NewGrants(readGrants(s.log))
+	}
+	s.grants = s.tenantGrants[s.tenant]
+	return nil
+}
+
+// restoreGrant restores "always" for a tool, if the log has it. Earlier releases have recorded no
+// tenant, so a grant without one counts for all.
+func (s *step) restoreGrant(t *tool.Tool, scope string) {
+	for _, tenant := range []string{s.tenant, ""} {
+		s.grants.Restore(hooks.Grant{Fingerprint: s.fingerprint(t, tenant), Scope: scope}, t)
+	}
+}
+
+// fingerprint identifies a tool in a tenant, and in the directory of the session.
+func (a *Agent) fingerprint(t *tool.Tool, tenant string) string {
+	place := ""
+	a.log.View(func(v *session.View) { place = v.Dir })
+	if tenant != "" {
+		place += "\x00" + tenant
+	}
+	return hooks.Fingerprint(place, t)
 }
 
 // describeAnswer fills in the record of an answer. If the host has a session of its own, the host
 // decides when "always" ends, so the record gets no fingerprint and no agent restores it.
-func (a *Agent) describeAnswer(record *session.Event, e tool.Event) {
+func (s *step) describeAnswer(record *session.Event, e tool.Event) {
 	record.Allowed, record.Text = e.Answer.Allow, e.Answer.Text
 	if !e.Answer.Allow || !e.Answer.Session {
 		return
 	}
 	record.Always, record.Scope = true, e.Ask.Scope
-	if a.config.Pipeline.Session == nil {
-		record.Fingerprint = a.fingerprint(e.Call.Tool)
+	if s.config.Pipeline.Session == nil {
+		record.Fingerprint = s.fingerprint(e.Call.Tool, s.tenant)
 	}
 }
 

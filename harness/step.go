@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/harness/internal/hooks"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
@@ -20,6 +21,9 @@ type step struct {
 	at    string // see [session.Event]
 	limit int    // see [Config.Limit]
 	lane  *tool.Lane
+
+	tenant string // set with grants
+	grants *hooks.Grants
 }
 
 // A stepKey finds the step of an agent in a context. Each agent has its own, because the tools of one can ask another.
@@ -48,6 +52,9 @@ func (s *step) run(calls []tool.Call) ([]tool.Result, error) {
 // inLane opens a lane, lets submit add n calls to it, and waits for their results.
 func (s *step) inLane(n int, submit func(lane *tool.Lane, done func(int, tool.Result)) error) ([]tool.Result, error) {
 	ctx := context.WithValue(s.ctx, stepKey{s.Agent}, s)
+	if err := s.findGrants(ctx); err != nil {
+		return nil, err
+	}
 	lane, err := s.pipeline.Open(ctx, s.config.Tools, append([]exec.Option{exec.Limit(s.limit)}, s.options...)...)
 	if err != nil {
 		return nil, err

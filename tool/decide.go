@@ -65,8 +65,8 @@ func (j *job) decide(ctx context.Context) (ask *Question, refusal *Result) {
 	if j.followsPending() {
 		return deny(Pending, nil)
 	}
-	if j.call.invalid() {
-		return nil, new(j.call.refusal(j.lane.tools))
+	if j.call.invalid() { // its tool can be missing only for now
+		return fail(j.call.refusal(j.lane.tools))
 	}
 	j.cause = j.dependsOn()
 	if j.cause != nil {

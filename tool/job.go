@@ -242,9 +242,9 @@ func (j *job) Settled(ctx context.Context, o exec.Outcome) error {
 		j.result.Pending = j.describePending()
 	} else {
 		j.unanswered = false
-		failure := j.noteFailure()
-		j.notePrecedent(failure)
-		j.notePause()
+		failed := j.noteFailure()
+		paused := j.notePause()
+		j.notePrecedent(failed, paused)
 	}
 	j.tellOuterCalls()
 	defer j.turn.end() // a person must see why this call did not run before the next question

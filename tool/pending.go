@@ -61,11 +61,12 @@ type askedQuestion struct {
 func (q askedQuestion) open() bool     { return q.ID != "" && q.Answer == nil }
 func (q askedQuestion) rejected() bool { return q.Answer != nil && !q.Answer.Allow }
 
-// A precedent is what a finished call means for later ones under [Pipeline.SkipDependents].
+// A precedent is what a finished call means for later ones.
 type precedent struct {
 	Call    int            `json:"call"` // its index in the message
 	Failure *storedFailure `json:"failure,omitempty"`
 	Answers []storedAnswer `json:"answers,omitempty"` // see sequence.answers
+	Pause   *storedFailure `json:"pause,omitempty"`   // see openQuestions
 }
 
 type storedFailure struct {
@@ -137,15 +138,20 @@ func (j *job) orderingClass() plan.Call {
 }
 
 // notePrecedent keeps what a pending call of the message would have to know of this finished one.
-func (j *job) notePrecedent(f *failure) {
+func (j *job) notePrecedent(failed, paused *failure) {
 	m := j.message
 	p := precedent{Call: j.index - m.first, Answers: j.turn.storedAnswers()}
-	if f != nil {
-		p.Failure = &storedFailure{Class: f.class, Cause: f.cause.index - m.first, CauseTool: f.cause.name}
-	}
-	if p.Failure != nil || p.Answers != nil {
+	p.Failure, p.Pause = failed.stored(m), paused.stored(m)
+	if p.Failure != nil || p.Pause != nil || p.Answers != nil {
 		m.precedents = append(m.precedents, p)
 	}
+}
+
+func (f *failure) stored(m *message) *storedFailure {
+	if f == nil {
+		return nil
+	}
+	return &storedFailure{Class: f.class, Cause: f.cause.index - m.first, CauseTool: f.cause.name}
 }
 
 // describePending returns the description of a pending call. It takes over the precedents that no

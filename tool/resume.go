@@ -56,8 +56,9 @@ type Resumption struct {
 // code [Pending] are not for the model.
 //
 // Pass the options and the tenant that Run had. In another tenant, or without the domain, Resume
-// fails before Take. A question without an answer stays open after a cancel, and if the look-up or
-// the policy of its call fails. A call with an answer ends then, and the model reads why.
+// fails before Take. A question without an answer stays open after a cancel, if the look-up or
+// the policy of its call fails, and if its tool is missing. A call with an answer ends then, and
+// the model reads why. An error of Observe ends all calls of the message.
 //
 // The calls are classified again, and the policy decides again first: it can still deny a call that
 // a person has allowed. An approval counts only for the tool, the arguments and the scope of its
@@ -246,6 +247,9 @@ func (j *job) restore(p precedent) {
 	l := j.lane
 	if f := p.Failure; f != nil {
 		l.failures = append(l.failures, failure{p.Call, f.Class, cause{f.Cause, f.CauseTool}})
+	}
+	if f := p.Pause; f != nil {
+		l.paused = append(l.paused, failure{p.Call, f.Class, cause{f.Cause, f.CauseTool}})
 	}
 	for _, a := range p.Answers {
 		j.turn.record(scope{lookupTool(l.tools, a.Tool), a.Scope}, Answer{Allow: a.Allow, Session: true})

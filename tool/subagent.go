@@ -46,14 +46,18 @@ func (j *job) tellOuterCalls() {
 }
 
 // notePause records a settled call whose sub-agent is paused, or that was skipped because of one.
-func (j *job) notePause() {
+// It returns nil for any other call.
+func (j *job) notePause() *failure {
 	paused := j.behindPause
 	if !j.innerQuestions.empty() {
 		paused = &cause{j.index, j.name}
 	}
-	if paused != nil {
-		j.lane.paused = append(j.lane.paused, failure{j.index, j.orderingClass(), *paused})
+	if paused == nil {
+		return nil
 	}
+	f := failure{j.index, j.orderingClass(), *paused}
+	j.lane.paused = append(j.lane.paused, f)
+	return &f
 }
 
 // followsPause returns the call whose paused sub-agent this one must follow, or nil. A call is

@@ -9,7 +9,6 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/harness/internal/hooks"
 )
 
@@ -83,28 +82,14 @@ func (s *Service) keyOf(ctx context.Context, conversation string) (key, error) {
 	if conversation == "" {
 		return key{}, errors.New("the ID of the conversation is empty")
 	}
-	// Only a lane can read the options. This one has no calls.
-	probe := &tenantProbe{Context: ctx}
-	lane, err := exec.NewLane(probe, s.options...)
+	tenant, err := hooks.Tenant(ctx, s.options)
 	if err != nil {
 		return key{}, err
 	}
-	lane.Close()
-	if err := lane.Wait(); err != nil {
-		return key{}, err
-	}
-	for _, name := range []string{probe.tenant, conversation} {
+	for _, name := range []string{tenant, conversation} {
 		if len(name) > maxName || !utf8.ValidString(name) || strings.ContainsRune(name, 0) {
 			return key{}, fmt.Errorf("the ID %.40q must be text of up to %d bytes", name, maxName)
 		}
 	}
-	return key{probe.tenant, conversation}, nil
+	return key{tenant, conversation}, nil
 }
-
-// A tenantProbe learns the tenant of the lane that exec.NewLane makes with it.
-type tenantProbe struct {
-	context.Context
-	tenant string
-}
-
-func (p *tenantProbe) LaneScope(_ bool, tenant string) { p.tenant = tenant }

@@ -122,6 +122,9 @@ func (r *request) renew(ctx context.Context) {
 
 // record keeps in the state what would be the result of a call if the process died now.
 func (r *request) record(ctx context.Context, e tool.Event) error {
+	if e.Stage == tool.Progressed || e.Stage == tool.Waiting {
+		return nil // a body that reports can be in a transaction for which a write waits
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.phase != holding { // the event is of an abandoned body, whose result is final
@@ -158,19 +161,20 @@ func (r *request) release(ctx context.Context, results []tool.Result, workErr er
 	defer r.mu.Unlock()
 	r.phase = released
 	r.state.setResults(results)
-	if err := r.writePatiently(ctx); err != nil {
+	if err := r.writePatiently(context.WithoutCancel(ctx)); err != nil {
 		// Without workErr: ErrPending would promise questions that nobody can answer.
 		return Message{}, fmt.Errorf("calls may have run, but their results were not stored: %w", err)
 	}
 	return r.state.message(), workErr
 }
 
-// writePatiently repeats a write that the store fails, for as long as a lease lasts.
+// writePatiently repeats a write that the store fails, for as long as a lease lasts, or
+// until ctx is done.
 func (r *request) writePatiently(ctx context.Context) error {
 	giveUp := time.Now().Add(leaseTime)
 	for {
 		err := r.write(ctx)
-		if err == nil || errors.Is(err, errTaken) || time.Now().After(giveUp) {
+		if err == nil || errors.Is(err, errTaken) || ctx.Err() != nil || time.Now().After(giveUp) {
 			return err
 		}
 		time.Sleep(pollInterval)

@@ -109,6 +109,7 @@ func (s *Service) Run(ctx context.Context, conversation string, calls []tool.Cal
 
 // Questions returns the open questions of a conversation, in the model's order. An answer can
 // raise further questions, and "always" can make others needless, so read them again after each.
+// If there is none, [Service.Last] has the results.
 func (s *Service) Questions(ctx context.Context, conversation string) ([]Question, error) {
 	r, err := s.load(ctx, conversation)
 	if err != nil {
@@ -121,7 +122,7 @@ func (s *Service) Questions(ctx context.Context, conversation string) ([]Questio
 // like [Service.Run]. ctx must have the tenant that has asked, even if someone else answers.
 //
 // If the question is not open, for example after a double click, nothing happens and the error
-// wraps [tool.ErrNoQuestion]. So only one request gets the results and goes on with the model. If
+// wraps [tool.ErrNoQuestion]. So only one Answer gets the results and goes on with the model. If
 // the process that worked on the message has died, Answer runs nothing and returns its results.
 func (s *Service) Answer(ctx context.Context, conversation, question string, answer tool.Answer) (Message, error) {
 	return s.serve(ctx, conversation, func(ctx context.Context, r *request) (Message, error) {

@@ -221,6 +221,17 @@ func TestABriefOutageOfTheStoreLosesNothing(t *testing.T) {
 	}
 }
 
+func TestADeadlineEndsTheWaitForAStoreThatFails(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		start := time.Now()
+		_, err := s.diesAfter(0).Run(ctx, "chat", calls("close 1"))
+		assert.ErrorIs(t, err, errOutage)
+		assert.Less(t, time.Since(start), 2*time.Second)
+	})
+}
+
 func TestANewMessageNeedsTheResultsOfTheLastOne(t *testing.T) {
 	inShop(t, func(t *testing.T, s *shop) {
 		open := s.pause("refund 1, close 1, close 2")

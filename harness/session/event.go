@@ -36,8 +36,8 @@ type Event struct {
 	Dir      string                     `json:"dir,omitempty"`
 	Cut      *Cut                       `json:"cut,omitempty"`
 
-	// Fingerprint is a hash of the tool and the directory for which Always was answered. Without
-	// it, the answer does not hold for later agents.
+	// Fingerprint is a hash of the tool, the directory and the tenant for which Always was answered.
+	// Without it, the answer does not hold for later agents.
 	Fingerprint string `json:"fingerprint,omitempty"`
 
 	// Damage tells the user that a part of the log cannot be read, at or next to this event. An event

@@ -15,9 +15,9 @@ type Grant struct {
 }
 
 // Fingerprint identifies a tool across processes. Its name is not enough: a server can redefine
-// the tool, and in another directory the same definition reaches other files.
-func Fingerprint(dir string, t *tool.Tool) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %s", dir, t.Name, t.Description, t.Parameters))
+// the tool, and in another place, such as a directory, the same definition reaches other data.
+func Fingerprint(place string, t *tool.Tool) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %s", place, t.Name, t.Description, t.Parameters))
 	return fmt.Sprintf("%x", sum[:16])
 }
 
