@@ -21,6 +21,8 @@ type holder struct {
 	lease    Lease // nil: the call is not in the queue of a domain; fixed once the body has begun
 	permits  permit.Call
 	returned atomic.Bool // the body has returned
+
+	stopWatching func() // for the loss of the lease; nil: nobody watches
 }
 
 type holderKey struct{}
@@ -156,32 +158,47 @@ func outgrown(held, now plan.Call) error {
 }
 
 // begin returns the context for the body, unless the body must not start. Until end is called, the
-// loss of the lease calls cancel.
-func (h *holder) begin(ctx context.Context, cancel func(error)) (body context.Context, end func(), err error) {
+// loss of the lease calls onLoss, which is nil if the lease cannot be lost.
+func (h *holder) begin(ctx context.Context, onLoss func(error)) (body context.Context, err error) {
 	if err := context.Cause(ctx); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if err := h.leaseError(); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	stopWatching := func() {}
-	if h.canLoseLease() {
-		stopWatching = inBackground(func(done <-chan struct{}) {
+	if onLoss != nil {
+		h.stopWatching = inBackground(func(done <-chan struct{}) {
 			select {
 			case <-h.lease.Lost():
-				cancel(ErrLeaseLost)
+				onLoss(ErrLeaseLost)
 			case <-done:
 			case <-ctx.Done(): // an abandoned body may never end
 			}
 		})
 	}
-	end = func() {
-		h.returned.Store(true)
-		stopWatching()
+	return &bodyContext{ctx, h}, nil
+}
+
+// end is called when the body has returned.
+func (h *holder) end() {
+	h.returned.Store(true)
+	if h.stopWatching != nil {
+		h.stopWatching()
 	}
-	body = context.WithValue(ctx, holderKey{}, h)
-	body = context.WithValue(body, checkedKey{}, h)
-	return body, end, nil
+}
+
+// A bodyContext has the holder of a call, for its inner calls and for CheckClaims.
+type bodyContext struct {
+	context.Context
+	holder *holder
+}
+
+func (c *bodyContext) Value(key any) any {
+	switch key.(type) {
+	case holderKey, checkedKey:
+		return c.holder
+	}
+	return c.Context.Value(key)
 }
 
 func (h *holder) canLoseLease() bool { return h.lease != nil && h.lease.Lost() != nil }

@@ -66,11 +66,11 @@ func TestE11TwoKindsOfSubAgentKeepTheirGroup(t *testing.T) {
 				var g gauge
 				var sessions sync.WaitGroup
 				step := inTurn(calling(w, work{class: plan.Writes(key), body: takes(3 * time.Second)}), takes(7*time.Second))
-				research := work{tool: "agent", class: subAgent, body: g.count(inTurn(step, step, step, step))}
+				research := work{tool: "agent", class: subAgent, body: g.count(inTurn(step, step, step, step, step, step))}
 				coder := work{tool: "agent", class: plan.WritesTree("repo"), body: g.count(takes(time.Minute))}
-				for _, call := range slices.Repeat([]work{coder, research, research, research}, 10) {
+				for _, call := range slices.Repeat([]work{coder, research, research, research}, 25) {
 					sessions.Go(func() { assert.NoError(t, w.one(t.Context(), call, opts...)) })
-					time.Sleep(5 * time.Second)
+					time.Sleep(10 * time.Second)
 				}
 				sessions.Wait()
 				assert.Equal(t, 4, g.peak, "%T, %s", domain, key)
