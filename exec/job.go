@@ -32,7 +32,8 @@ import (
 // Lookup is for a classification with a slow part, such as a query. It returns a function that does
 // this work and keeps the answer for Classify. It returns nil if there is no such work, or if it has
 // an answer that is not outdated. The functions of several jobs can run at the same time, and must
-// return when their context is done.
+// return when their context is done. The lane waits for the first look-ups of all jobs that are
+// submitted together before it starts any of them, so a slow one delays the calls before it too.
 type Job interface {
 	// Classify returns how the call may overlap others. The lane keeps the claims: if they change, return a new slice.
 	// If the answer depends on what other calls change, see "Claims that depend on earlier calls"

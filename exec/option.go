@@ -32,8 +32,8 @@ type options struct {
 // Limit sets how many bodies may run at the same time. Calls that wait for an approval or for claims do not count. With 1,
 // calls run one after another in their order, whatever [Admit] says.
 //
-// A body that makes calls counts as one. Its calls have the limit of their own lane. If the place
-// that it keeps could cause a deadlock, it gives it up: see [Group].
+// A body that makes calls counts as one. Its calls have the limit of their own lane. In a deadlock,
+// one more call can run in the place that it keeps: see [Group].
 func Limit(n int) Option {
 	return func(o *options) error {
 		if n < 1 {
@@ -110,9 +110,12 @@ func Shared(permits *semaphore.Weighted) Option {
 // passing it while both the group and the limit are full.
 //
 // A body that makes calls keeps its permit, so a group bounds sub-agents. Its calls in the same
-// group can borrow that permit, one at a time. Give sub-agents one group without other tools: if
-// groups wait for each other in a cycle, a sub-agent gives its permit back and stops counting.
-// A sub-agent also keeps its permit while one of its calls waits for an approval.
+// group can borrow that permit, one at a time. It also keeps it while one of its calls waits for an
+// approval.
+//
+// The limit gives way only in a deadlock, such as one of two groups whose sub-agents all wait for
+// the other group. One waiting call then borrows the permit of a sub-agent. With a domain that is
+// not from [NewDomain], this can also happen while all the sub-agents wait for claims.
 //
 // A tool can be in one group. A [Job] names its tool with a method Tool() string, as the calls of
 // package tool do.

@@ -1,0 +1,268 @@
+package permit
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// blocks runs a wait until the returned function is called.
+func blocks(t *testing.T, wait func(block func())) (end func()) {
+	ctx, cancel := context.WithCancel(t.Context())
+	go wait(func() { <-ctx.Done() })
+	synctest.Wait()
+	return func() {
+		cancel()
+		synctest.Wait()
+	}
+}
+
+// queues makes the call wait for claims.
+func (c *testCall) queues(ahead Ahead) (end func()) {
+	return blocks(c.t, func(block func()) { c.WaitForClaims(ahead, block) })
+}
+
+// callsAndQueues makes an inner call that waits for claims.
+func (c *testCall) callsAndQueues(ahead Ahead) (end func()) {
+	return newCall(c.t, Needs{Parent: &c.Call, Claims: true}).queues(ahead)
+}
+
+func claimsOf(c *testCall) Ahead {
+	return func() ([]*Call, bool) {
+		if c.hasNoMore.Load() {
+			return nil, true
+		}
+		return []*Call{&c.Call}, true
+	}
+}
+
+func anyClaims() ([]*Call, bool) { return nil, false }
+
+func TestGroupsThatWaitForEachOtherLendOnePermit(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		a, b := Needs{Group: newPool(1)}, Needs{Group: newPool(1)}
+		inA, inB := start(t, a), start(t, b)
+		bystander := start(t, a)
+		inner := []*testCall{inA.calls(b), inA.calls(b), inB.calls(a), inB.calls(a)}
+		for range 2 { // the end of the first loan leaves the next deadlock
+			now := running(inner...)
+			require.Len(t, now, 1)
+			require.False(t, bystander.runs.Load())
+			inner[now[0]].end()
+		}
+	})
+}
+
+func TestAPoolIsStuckOnlyIfAllItsHoldersAre(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		a, b := Needs{Group: newPool(2)}, Needs{Group: newPool(1)}
+		inA, busy, inB := start(t, a), start(t, a), start(t, b)
+		inner := []*testCall{inA.calls(b), inB.calls(a)}
+		assert.Empty(t, running(inner...))
+
+		end := busy.callsAndQueues(claimsOf(start(t, Needs{Claims: true})))
+		assert.Empty(t, running(inner...), "it waits for a call that runs")
+		end()
+
+		inner = append(inner, busy.calls(b))
+		assert.Len(t, running(inner...), 1)
+	})
+}
+
+func TestAPermitOfTheHostIsGoneOrComesBack(t *testing.T) {
+	for _, takenFirst := range []bool{true, false} {
+		inBubble(t, func(t *testing.T) {
+			a, b := Needs{Group: newPool(2)}, Needs{Group: newPool(1)}
+			inA, inB, other := start(t, a), start(t, b), start(t, a)
+			go a.Group.semaphore.Acquire(t.Context(), 1)
+			synctest.Wait()
+			if takenFirst {
+				other.end()
+			}
+			inner := []*testCall{inB.calls(a)}
+			other.end()
+			inner = append(inner, inA.calls(b))
+			assert.Equal(t, takenFirst, len(running(inner...)) == 1)
+		})
+	}
+}
+
+func TestAPermitThatTheHostGivesBackCounts(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		group := newPool(2)
+		require.True(t, group.semaphore.TryAcquire(1))
+		agent, other := start(t, Needs{Group: group}), start(t, Needs{Group: group})
+		go group.semaphore.Acquire(t.Context(), 1)
+		synctest.Wait()
+		edit := start(t, Needs{Group: group, Claims: true})
+		group.semaphore.Release(1)
+		synctest.Wait()
+		other.end() // its permit goes to the host
+		agent.callsAndQueues(claimsOf(edit))
+		assert.False(t, edit.hasNoMore.Load())
+	})
+}
+
+func TestACallGivesUpItsClaimsBeforeALimitGivesWay(t *testing.T) {
+	for _, known := range []bool{true, false} {
+		for _, editIsLast := range []bool{true, false} {
+			inBubble(t, func(t *testing.T) {
+				l := NewLimiter(1)
+				agent := start(t, Needs{Limiter: l})
+				unrelated := start(t, Needs{Limiter: l, Claims: true})
+				edit := newCall(t, Needs{Limiter: l, Claims: true})
+				ahead := claimsOf(edit)
+				if !known {
+					ahead = anyClaims
+				}
+				if !editIsLast {
+					edit.acquire()
+				}
+				end := agent.callsAndQueues(ahead)
+				if editIsLast {
+					edit.acquire()
+				}
+				assert.True(t, edit.hasNoMore.Load())
+				assert.Equal(t, !known, unrelated.hasNoMore.Load())
+				assert.Empty(t, running(unrelated, edit))
+
+				end()
+				agent.end()
+				assert.Equal(t, !known, unrelated.gaveWay.Load())
+				unrelated.end()
+				assert.True(t, edit.runs.Load() && edit.gaveWay.Load())
+			})
+		}
+	}
+}
+
+func TestARunningCallWithClaimsGetsALoan(t *testing.T) {
+	for _, known := range []bool{true, false} {
+		inBubble(t, func(t *testing.T) {
+			l := NewLimiter(1)
+			agent, owner := start(t, Needs{Limiter: l}), start(t, Needs{Claims: true})
+			first := start(t, Needs{Limiter: l})
+			helper := owner.calls(Needs{}).calls(Needs{Limiter: l})
+			ahead := claimsOf(owner)
+			if !known {
+				ahead = anyClaims
+			}
+			agent.callsAndQueues(ahead)
+			assert.Equal(t, []int{1}, running(first, helper), "it passes the first of its line")
+		})
+	}
+}
+
+// The owner holds no permit that anybody waits for, only claims.
+func TestACycleCanCloseBelowClaims(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		group := newPool(1)
+		agent, owner := start(t, Needs{Group: group}), start(t, Needs{Claims: true})
+		edit := start(t, Needs{Group: group, Claims: true})
+		agent.callsAndQueues(claimsOf(owner))
+		assert.False(t, edit.hasNoMore.Load())
+		owner.calls(Needs{}).callsAndQueues(claimsOf(edit))
+		assert.True(t, edit.hasNoMore.Load())
+	})
+}
+
+func TestACallThatQueuesAgainKeepsItsPermitsUnlessThatIsADeadlock(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		group, shared := newPool(1), newPool(1)
+		again := start(t, Needs{Group: group, Shared: shared, Claims: true})
+		owner := start(t, Needs{Claims: true})
+		again.queues(claimsOf(owner))
+		assert.EqualValues(t, 1, shared.free())
+		assert.Zero(t, group.free())
+
+		helper := owner.calls(Needs{Group: group})
+		assert.True(t, helper.runs.Load())
+		helper.end()
+		assert.EqualValues(t, 1, group.free())
+	})
+}
+
+func TestACallThatNeedsTwoLoansGetsBoth(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		needs := Needs{Limiter: NewLimiter(1), Group: newPool(1)}
+		agent, owner := start(t, needs), start(t, Needs{Claims: true})
+		agent.callsAndQueues(claimsOf(owner))
+		assert.True(t, owner.calls(needs).runs.Load())
+	})
+}
+
+func TestACallThatCanBorrowIsNotStuckOnItsGroup(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		l, group := NewLimiter(1), newPool(1)
+		agent, busy := start(t, Needs{Group: group}), start(t, Needs{Limiter: l})
+		edit := start(t, Needs{Group: group, Claims: true})
+		inner := agent.calls(Needs{Limiter: l, Group: group})
+		other := agent.calls(Needs{Group: group})
+		assert.Equal(t, []int{2}, running(edit, inner, other))
+		other.end()
+		busy.end()
+		assert.Equal(t, []int{1}, running(edit, inner))
+	})
+}
+
+// The search holds its group's permit and waits for a shared one, which the batch holds as its group.
+func TestACallThatHasYetToStartLendsNothing(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		api, searches := newPool(1), newPool(1)
+		batch := start(t, Needs{Group: api})
+		search := start(t, Needs{Group: searches, Shared: api})
+		inner := batch.calls(Needs{Group: searches})
+		assert.Equal(t, []int{0}, running(search, inner))
+	})
+}
+
+func TestAWaitBehindACallIsPartOfACycle(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		l := NewLimiter(1)
+		agent, between := start(t, Needs{Limiter: l}), start(t, Needs{})
+		edit := start(t, Needs{Limiter: l, Claims: true})
+		end := blocks(t, func(block func()) { Behind(&agent.Call, &between.Call, block) })
+		assert.False(t, edit.runs.Load())
+		blocks(t, func(block func()) { Behind(&between.Call, &edit.Call, block) })
+		assert.True(t, edit.runs.Load())
+		assert.False(t, edit.gaveWay.Load())
+		end()
+		assert.Zero(t, between.awaited.Load())
+		assert.False(t, agent.waits())
+	})
+}
+
+func TestMostWaitsNeedNoSearch(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		var searches atomic.Int32
+		counted := func() ([]*Call, bool) {
+			searches.Add(1)
+			return nil, true
+		}
+		shared := Needs{Shared: newPool(1), Claims: true}
+		start(t, shared)
+		start(t, shared)
+		newCall(t, shared).queues(counted)
+		assert.Zero(t, Waits(), "calls without a parent are not in the graph")
+		start(t, Needs{}).callsAndQueues(counted)
+		assert.Equal(t, 1, Waits())
+		assert.Zero(t, searches.Load())
+	})
+}
+
+func TestCallsWithoutNestingDoNotTakeTheLockOfTheGraph(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		graph.mu.Lock()
+		defer graph.mu.Unlock()
+		needs := Needs{Group: newPool(1), Shared: newPool(1), Claims: true}
+		calls := []*testCall{start(t, Needs{Shared: needs.Shared}), start(t, needs), start(t, needs)}
+		for i, c := range calls {
+			require.Equal(t, []int{i}, running(calls...))
+			c.end()
+		}
+	})
+}
