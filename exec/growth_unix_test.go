@@ -45,23 +45,19 @@ func subAgents(groupSize int64) func(b *testing.B, n int) {
 	return func(b *testing.B, n int) {
 		w, shared := way(inLane), semaphore.NewWeighted(16)
 		shared.TryAcquire(16)
-		var sessions, started sync.WaitGroup
-		opts := []exec.Option{exec.In(exec.NewDomain()), exec.Shared(shared), exec.Group(semaphore.NewWeighted(groupSize), "agent")}
+		var sessions sync.WaitGroup
+		domain := exec.NewDomain()
+		opts := []exec.Option{exec.In(domain), exec.Shared(shared), exec.Group(semaphore.NewWeighted(groupSize), "agent")}
 		session := func(call work) {
-			started.Add(1)
-			once := sync.OnceFunc(started.Done)
-			observe := exec.Observe(func(e exec.Event) {
-				if e.Step != exec.Submitted {
-					once()
-				}
-			})
-			sessions.Go(func() { assert.NoError(b, w.one(b.Context(), call, append([]exec.Option{observe}, opts...)...)) })
+			sessions.Go(func() { assert.NoError(b, w.one(b.Context(), call, opts...)) })
 		}
 		write := func(i int) work { return work{class: plan.Writes(fmt.Sprint(i)), body: returnsAtOnce} }
 		for i := range n / 2 {
 			session(write(i))
+			for !isClaimed(domain, write(i).class) {
+				runtime.Gosched()
+			}
 		}
-		started.Wait()
 		for i := range n / 2 {
 			session(work{tool: "agent", class: subAgent, body: calling(w, write(i))})
 		}
@@ -71,6 +67,13 @@ func subAgents(groupSize int64) func(b *testing.B, n int) {
 		shared.Release(16)
 		sessions.Wait()
 	}
+}
+
+func isClaimed(d exec.Domain, class plan.Call) bool {
+	probe, _ := d.Enqueue(exec.Request{Call: class})
+	defer probe.Release()
+	_, blocked := probe.Blocked()
+	return blocked
 }
 
 func processorTime(f func()) time.Duration {
