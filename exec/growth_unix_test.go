@@ -54,8 +54,10 @@ func subAgents(groupSize int64) func(b *testing.B, n int) {
 		write := func(i int) work { return work{class: plan.Writes(fmt.Sprint(i)), body: returnsAtOnce} }
 		for i := range n / 2 {
 			session(write(i))
+		}
+		for i := range n / 2 {
 			for !isClaimed(domain, write(i).class) {
-				runtime.Gosched()
+				time.Sleep(time.Millisecond)
 			}
 		}
 		for i := range n / 2 {
