@@ -50,17 +50,18 @@ type Host struct {
 	Screen *screen.Screen
 	Again  string // how to continue the session with another command, if that is possible
 
-	flags   Flags
-	setup   Setup
-	created time.Time
-	key     string
-	servers []mcp.Server
-	client  *mcp.Client // nil before the first Run
-	files   *files.Workspace
-	shell   *tool.Tool
-	tools   *tool.Set
-	config  harness.Config
-	log     atomic.Pointer[session.Log] // of the current Run
+	flags    Flags
+	setup    Setup
+	created  time.Time
+	key      string
+	servers  []mcp.Server
+	client   *mcp.Client // nil before the first Run
+	warnings serverWarnings
+	files    *files.Workspace
+	shell    *tool.Tool
+	tools    *tool.Set
+	config   harness.Config
+	log      atomic.Pointer[session.Log] // of the current Run
 
 	shown   sync.Map     // from an approved call to the hash of the text against which it was shown
 	unasked atomic.Int64 // calls that were refused because nobody could be asked
@@ -101,6 +102,7 @@ func (h *Host) Close() {
 	if h.client != nil {
 		h.client.Close()
 	}
+	h.warnings.printing.Wait()
 }
 
 func (h *Host) readServers() error {
@@ -117,7 +119,9 @@ func (h *Host) readServers() error {
 	for _, warning := range warnings {
 		h.Screen.Note("warning: " + warning)
 	}
+	h.warnings.screen = h.Screen
 	for i := range servers {
+		servers[i].Log = h.warnings.logger()
 		servers[i].CancelWait = cmp.Or(servers[i].CancelWait, mcp.DefaultCancelWait)
 		servers[i].Scope = cmp.Or(servers[i].Scope, mcp.ScopeMachine)
 	}

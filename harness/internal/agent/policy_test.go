@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -139,6 +140,33 @@ func TestAnMCPToolWithoutClaimsNeedsApproval(t *testing.T) {
 	results, asked := runApproving(t, h, tool.Call{Name: "mail__find"}, tool.Call{Name: "mail__send"})
 	assert.False(t, results[0].IsError, results[0].Text())
 	assert.Equal(t, []int{1}, asked)
+}
+
+func TestWarningsAboutAServerAreShownOnce(t *testing.T) {
+	server := sdk.NewServer(&sdk.Implementation{Name: "mail"}, nil)
+	find := &sdk.Tool{Name: "find", InputSchema: map[string]any{"type": "object"}}
+	server.AddTool(find, nil)
+	server.AddReceivingMiddleware(func(next sdk.MethodHandler) sdk.MethodHandler {
+		return func(ctx context.Context, method string, r sdk.Request) (sdk.Result, error) {
+			if method == "tools/list" {
+				return &sdk.ListToolsResult{Tools: []*sdk.Tool{find}, NextCursor: "more"}, nil
+			}
+			return next(ctx, method, r)
+		}
+	})
+	web := httptest.NewServer(sdk.NewStreamableHTTPHandler(func(*http.Request) *sdk.Server { return server }, nil))
+	defer web.Close()
+	config := t.TempDir() + "/mcp.json"
+	require.NoError(t, os.WriteFile(config, []byte(`{"mcpServers": {"mail": {"url": "`+web.URL+`"}}}`), 0o600))
+	h := hostWithFiles(t, Flags{MCP: config, Dir: "."})
+	var out strings.Builder
+	h.warnings.screen = screen.New(screen.Output{Writer: &out, Width: 80}, false)
+	for range 2 {
+		h.client = mcp.Connect(h.tools, h.servers...)
+		require.NoError(t, h.client.Ready(t.Context()))
+		h.Close()
+	}
+	assert.Regexp(t, `^warning: MCP: ".*does not end.*" server=mail tools=1\n$`, out.String())
 }
 
 func TestAMoveAcrossTheBoundarySkipsOnlyWhatDependsOnIt(t *testing.T) {
