@@ -74,6 +74,7 @@ var releasedLines = []struct {
 	{line: "agent --yes --no-log --no-domain --allow make --overlap make Write.", want: "Done.", file: "new.txt"},
 	{line: "agent --yes --instructions key --admission waves --limit 2 --max-steps 9 Write.", want: "Done."},
 	{line: `agent --yes --api chat --request {"seed":1} --window 100000 --silence 1m Write.`, want: "Done."},
+	{line: "agent --yes --max-wait 1m Write.", want: "Done.", file: "new.txt"},
 	{line: "agent --yes --log session.jsonl --moved", want: "Done.", file: "new.txt"},
 	{line: "agent --yes --chat Write.", code: 2, complaint: "terminal"},
 	{line: "agent --yes --continue Write.", after: "agent Begin.", want: "Done.", file: "new.txt"},
