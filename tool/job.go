@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"reflect"
 	"runtime/debug"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -74,7 +75,8 @@ func (j *job) Arguments() []byte { return j.call.Arguments }
 // Lookup implements the optional method of [exec.Job]. The lane calls it before it classifies a call
 // that has not started, so this is where the call gets its tool.
 func (j *job) Lookup(outdated bool) func(context.Context) {
-	if !j.started {
+	keepsTool := j.started || j.call.bound.run != nil && lookupTool(j.lane.tools, j.call.Call.Name) == j.call.Tool
+	if !keepsTool {
 		c := *j.call
 		c.bind(j.lane.tools, j.lane.pipeline.RepairArguments)
 		if c.Tool != j.call.Tool {
@@ -88,13 +90,18 @@ func (j *job) Lookup(outdated bool) func(context.Context) {
 
 // Classify implements [exec.Job].
 func (j *job) Classify() plan.Call {
-	c := *j.call
-	class, err := c.classify()
-	c.Class, c.lookupErr = class, nil
-	if c.bound.lookup != nil {
-		c.lookupErr = err
+	class, err := j.call.classify()
+	if j.call.bound.lookup == nil {
+		err = nil
 	}
-	j.call = &c
+	before := j.call.Class
+	sameClass := class.ConcurrencySafe == before.ConcurrencySafe && class.MakesCalls == before.MakesCalls &&
+		slices.Equal(class.Claims, before.Claims)
+	if !sameClass || err != nil || j.call.lookupErr != nil { // most answers repeat the last one
+		c := *j.call
+		c.Class, c.lookupErr = class, err
+		j.call = &c
+	}
 	return class
 }
 
