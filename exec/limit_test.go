@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"runtime"
 	"slices"
 	"sync"
 	"testing"
@@ -163,5 +165,36 @@ func TestE13ACycleThroughAWaitingCallDoesNotDeadlock(t *testing.T) {
 		}
 		sessions.Wait()
 		require.Zero(t, exec.WaitsInGraph())
+	})
+}
+
+// No time passes, so calls begin and end their waits during the searches of others. Every cycle can
+// be ended by a call that gives up its claims.
+func TestE11LimitsHoldWhileCallsRace(t *testing.T) {
+	rounds := 10
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") != "" {
+		rounds = 300
+	}
+	bothWays(t, func(t *testing.T, w way) {
+		for _, domain := range []exec.Domain{exec.NewDomain(), opaque{exec.NewDomain()}} {
+			opts := []exec.Option{exec.In(domain), exec.Group(semaphore.NewWeighted(2), "agent"), exec.Shared(semaphore.NewWeighted(2))}
+			var g gauge
+			var sessions sync.WaitGroup
+			yield := func(context.Context) error { runtime.Gosched(); return nil }
+			edit := work{class: plan.Writes("k"), body: yield}
+			agent := work{tool: "agent", class: subAgent, body: g.count(calling(w, edit, edit))}
+			deeper := work{tool: "agent", class: subAgent, body: calling(w, edit)}
+			nesting := work{tool: "agent", class: subAgent, body: g.count(calling(w, deeper, deeper))}
+			coder := work{tool: "agent", class: plan.Writes("k"), body: g.count(yield)}
+			for _, call := range []work{agent, agent, agent, nesting, coder, coder, coder, edit} {
+				sessions.Go(func() {
+					for range rounds {
+						assert.NoError(t, w.one(t.Context(), call, opts...))
+					}
+				})
+			}
+			sessions.Wait()
+			assert.LessOrEqual(t, g.peak, 2, "%T", domain)
+		}
 	})
 }

@@ -141,6 +141,9 @@ func (g *Gate) blocker(p *Place) *Place {
 		p.wantLookup()
 		return p
 	}
+	if p.entry.Waits() { // for a call that it may pass
+		g.tracker.Rescan()
+	}
 	ownChanged := g.tracker.Update(&p.order, p.classify())
 	outdated, othersChanged := g.classifyBefore(p)
 	if ownChanged || othersChanged {

@@ -67,6 +67,26 @@ func TestE18TenantsShareAGate(t *testing.T) {
 	}
 }
 
+// The exclusive call of tenant B redirects the next one, while that of tenant A still runs.
+func TestE15ACallThatPassesAnotherTenantSeesChangedClaims(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, key := newGate(t, exec.In(exec.NewDomain()), byTenant), "old"
+		a, b := as(t.Context(), "A"), as(t.Context(), "B")
+		runAt(t, b, reserve(g, plan.Writes("x")), takes(0))
+		_, err := reserve(g, plan.Call{}).Enter(a)
+		require.NoError(t, err)
+		relink := reserve(g, plan.Call{})
+		g.Reserve("edit", func() plan.Call { return plan.Writes(key) })
+		last := reserve(g, plan.Reads("new"))
+		runAt(t, b, relink, func(context.Context) error { key = "new"; return nil })
+
+		soon, cancel := context.WithTimeout(b, time.Second)
+		defer cancel()
+		_, err = last.Enter(soon)
+		assert.ErrorIs(t, err, context.DeadlineExceeded)
+	})
+}
+
 func TestE17AnInnerCallRunsAtItsParentsGate(t *testing.T) {
 	for name, c := range map[string]struct {
 		limit  int

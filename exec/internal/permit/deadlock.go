@@ -29,7 +29,7 @@ var graph waitGraph
 
 // A waitGraph has the waits of inner calls, and of calls that keep permits while they wait for
 // claims. Every deadlock has one of these. Other calls are found through what they hold, and take
-// the lock only if they wait for an exhausted pool.
+// the lock only while the graph has a wait that can be part of a cycle with theirs.
 type waitGraph struct {
 	mu    sync.Mutex
 	waits atomic.Int32 // how many it has
@@ -57,15 +57,20 @@ type Ahead func() (holders []*Call, known bool)
 type claims struct {
 	release func() // nil: the call has none
 	decide  sync.Once
-	givenUp atomic.Bool
+	givenUp bool // is set with the lock of the graph held
 }
 
-func (c *claims) canGiveUp() bool { return c.release != nil && !c.givenUp.Load() }
+func (c *claims) canGiveUp() bool { return c.release != nil && !c.givenUp }
 
 // giveUp releases the claims, unless the call has got its permits meanwhile and kept them.
 func (c *claims) giveUp() {
 	c.decide.Do(func() {
-		defer c.givenUp.Store(true)
+		defer func() {
+			// A search that has seen the claims must still see this remedy, or it would use a worse one.
+			graph.mu.Lock()
+			defer graph.mu.Unlock()
+			c.givenUp = true
+		}()
 		c.release()
 	})
 }
@@ -73,17 +78,13 @@ func (c *claims) giveUp() {
 // keep prevents a later giveUp, and waits for one that has begun.
 func (c *claims) keep() (givenUp bool) {
 	c.decide.Do(func() {})
-	return c.givenUp.Load()
+	return c.givenUp
 }
 
 // WaitForClaims calls block, in which the call waits for its claims. A call that has given way
 // keeps its place and its group's permit meanwhile, unless that is a deadlock too.
 func (c *Call) WaitForClaims(ahead Ahead, block func()) {
 	c.ReleaseShared()
-	if c.parent == nil && !c.place.held.Load() {
-		block() // it holds nothing, and the calls behind it see through it
-		return
-	}
 	c.sleep(&wait{ahead: ahead}, block)
 }
 
@@ -102,10 +103,11 @@ func (c *Call) sleep(w *wait, block func()) {
 	c.sleepPublished(w, block)
 }
 
-// Each call publishes its wait before it looks at those of others. So of two calls that close a
-// cycle at the same moment, at least one sees it.
+// sleepPublished is the rest of sleep. Each call publishes its wait before it looks at those of
+// others. So of two calls that close a cycle at the same moment, at least one sees it.
 func (c *Call) sleepPublished(w *wait, block func()) {
-	if c.parent != nil || w.claims == nil {
+	keepsPermits := w.ahead != nil && c.place.held.Load()
+	if c.parent != nil || keepsPermits {
 		graph.add(c, w)
 		defer graph.remove(c, w)
 	}
@@ -130,23 +132,24 @@ func (c *Call) waits() bool { return c.wait.Load() != nil || c.waitsBelow.Load()
 // mayBeStuck is a quick test that spares most waits the search, which takes linear time.
 func (c *Call) mayBeStuck(w *wait) bool {
 	if w.claims != nil {
-		return graph.waits.Load() > 0 && c.hasExhaustedPool()
+		return graph.waits.Load() > 0 && c.anyExhausted(false)
 	}
 	// A cycle must come back to something that this call holds, or one above it.
 	if c.underClaims {
 		return true
 	}
 	for ; c != nil; c = c.parent {
-		if c.awaited.Load() > 0 || c.hasExhaustedPool() {
+		if c.awaited.Load() > 0 || c.anyExhausted(true) {
 			return true
 		}
 	}
 	return false
 }
 
-func (c *Call) hasExhaustedPool() bool {
+// anyExhausted looks at the pools whose permits the call holds, or at those whose permits it lacks.
+func (c *Call) anyExhausted(held bool) bool {
 	for _, s := range c.slots() {
-		if s != nil && s.pool != nil && s.pool.exhausted() != nil {
+		if s != nil && s.held.Load() == held && s.pool.exhausted() != nil {
 			return true
 		}
 	}

@@ -212,11 +212,13 @@ func TestACallThatCanBorrowIsNotStuckOnItsGroup(t *testing.T) {
 // The search holds its group's permit and waits for a shared one, which the batch holds as its group.
 func TestACallThatHasYetToStartLendsNothing(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		api, searches := newPool(1), newPool(1)
+		api, searches := newPool(1), newPool(2)
 		batch := start(t, Needs{Group: api})
-		search := start(t, Needs{Group: searches, Shared: api})
+		search, busy := start(t, Needs{Group: searches, Shared: api}), start(t, Needs{Group: searches})
 		inner := batch.calls(Needs{Group: searches})
-		assert.Equal(t, []int{0}, running(search, inner))
+		busy.callsAndQueues(claimsOf(batch))
+		require.Len(t, running(search, inner), 1)
+		assert.Nil(t, search.group.over)
 	})
 }
 
@@ -234,6 +236,24 @@ func TestAWaitBehindACallIsPartOfACycle(t *testing.T) {
 		assert.Zero(t, between.awaited.Load())
 		assert.False(t, agent.waits())
 	})
+}
+
+func TestACycleLeadsThroughTheClaimsThatAnAwaitedCallWaitsFor(t *testing.T) {
+	for _, behindIsLast := range []bool{true, false} {
+		inBubble(t, func(t *testing.T) {
+			l := NewLimiter(1)
+			agent, awaited := start(t, Needs{Limiter: l}), newCall(t, Needs{Claims: true})
+			edit := start(t, Needs{Limiter: l, Claims: true})
+			if behindIsLast {
+				awaited.queues(claimsOf(edit))
+			}
+			blocks(t, func(block func()) { Behind(&agent.Call, &awaited.Call, block) })
+			if !behindIsLast {
+				awaited.queues(claimsOf(edit))
+			}
+			assert.True(t, edit.hasNoMore.Load())
+		})
+	}
 }
 
 func TestMostWaitsNeedNoSearch(t *testing.T) {

@@ -118,6 +118,10 @@ func TestCallsGetTheirPermitsInOrder(t *testing.T) {
 				calls[next].end()
 			}
 			assert.Empty(t, needs.Limiter.lines)
+			places := &needs.Limiter.places
+			assert.Empty(t, places.holders)
+			assert.Zero(t, places.taken)
+			assert.Zero(t, places.sleepers, "or calls would go on searching for deadlocks")
 		})
 	}
 }

@@ -110,6 +110,10 @@ func (t *Tracker) Settle(c *Call, ran bool) {
 	c.tracked, c.writes, c.probes = false, nil, nil
 }
 
+// Rescan makes Next name every call that was classified before the last write. It is for a call that
+// passes one that it conflicts with, whose writes others may be waiting for in vain.
+func (t *Tracker) Rescan() { t.queue = nil }
+
 // Next returns the first call before call i whose classification can be out of date, or nil. It
 // returns the same one until that has had an Update. unsettled yields the calls in their order.
 func (t *Tracker) Next(i int, unsettled iter.Seq[*Call]) *Call {

@@ -95,6 +95,14 @@ func TestAChangedCallIsFollowedWithItsNewClaims(t *testing.T) {
 	assert.Equal(t, []int{2}, o.settle(1))
 }
 
+func TestARescanNamesTheCallsThatWaitForAnotherWriter(t *testing.T) {
+	o := newOrder(plan.Writes("x"), plan.Call{}, plan.Call{}, plan.Free())
+	o.settle(0)
+	assert.Empty(t, o.settle(2))
+	o.Rescan()
+	assert.Equal(t, []int{1, 3}, o.staleBefore(4))
+}
+
 func TestACallCanBeAddedLateOrTwice(t *testing.T) {
 	o := newOrder(plan.Writes("x"), plan.Writes("a"), plan.Reads("a"), plan.Writes("y"))
 	late := &Call{Index: 4}
