@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"crypto/sha3"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -217,6 +218,32 @@ func TestBlockedNamesTheCallAndTheReason(t *testing.T) {
 	}
 }
 
+var wavesSeed = sha3.SumSHAKE256(nil, 16384)
+
 func FuzzWaves(f *testing.F) {
+	f.Add(wavesSeed)
 	f.Fuzz(rapid.MakeFuzz(plantest.Property(plan.NewWaves, plantest.Like(plantest.NewWaves))))
+}
+
+// counting counts the calls that an Admission has started.
+type counting struct {
+	plan.Admission
+	started *int
+}
+
+func (a counting) Start(i int, c plan.Call) bool {
+	*a.started++
+	return a.Admission.Start(i, c)
+}
+
+// Rapid skips an input that ends before the property does, and the fuzzer would not say so.
+func TestTheSeedOfFuzzWavesIsAWholeHistory(t *testing.T) {
+	started, finished := 0, false
+	property := plantest.Property(func() plan.Admission { return counting{plan.NewWaves(), &started} })
+	t.Run("seed", func(t *testing.T) {
+		rapid.MakeFuzz(property)(t, wavesSeed)
+		finished = true
+	})
+	assert.True(t, finished)
+	assert.Greater(t, started, 10)
 }

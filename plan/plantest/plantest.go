@@ -43,8 +43,14 @@ func Like(open func() plan.Admission) Option {
 // Property returns what [Test] checks, for example to fuzz it:
 //
 //	func FuzzMyAdmission(f *testing.F) {
+//		f.Add(sha3.SumSHAKE256(nil, 16384)) // A history needs this many random bytes.
 //		f.Fuzz(rapid.MakeFuzz(plantest.Property(NewMyAdmission)))
 //	}
+//
+// Without such a seed, nearly all inputs end before the first call. Keep the fuzzer from spending
+// its time on shortening inputs:
+//
+//	go test -fuzz FuzzMyAdmission -fuzztime 1m -fuzzminimizetime 1x
 func Property(open func() plan.Admission, opts ...Option) func(*rapid.T) {
 	return func(t *rapid.T) {
 		h := &history{t: t, tested: open()}

@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"crypto/sha3"
 	"maps"
 	"os/exec"
 	"regexp"
@@ -97,9 +98,21 @@ func judgesScripts(root *keys.Root) func(*rapid.T) {
 
 func TestGeneratedScripts(t *testing.T) { rapid.Check(t, judgesScripts(newRoot(t))) }
 
+var scriptSeed = sha3.SumSHAKE256(nil, 4096)
+
 func FuzzGeneratedScripts(f *testing.F) {
-	f.Add([]byte(strings.Repeat("each choice of the grammar takes some bytes", 100)))
+	f.Add(scriptSeed)
 	f.Fuzz(rapid.MakeFuzz(judgesScripts(newRoot(f))))
+}
+
+// Rapid skips an input that ends before the property does, and the fuzzer would not say so.
+func TestTheSeedOfTheFuzzerIsAWholeScript(t *testing.T) {
+	finished := false
+	t.Run("seed", func(t *testing.T) {
+		rapid.MakeFuzz(judgesScripts(newRoot(t)))(t, scriptSeed)
+		finished = true
+	})
+	assert.True(t, finished)
 }
 
 // Where the policy trusts its own expansion of a variable, the claimed file is the one that bash
