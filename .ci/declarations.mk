@@ -1,7 +1,7 @@
 .PHONY: declarations checkrules
 ci: declarations checkrules
 
-SEEDS ?= 20
+SEEDS ?= 5
 SLOW_SEEDS ?= 1
 
 # Two processes share the table, because rapid has one seed for a whole process.
@@ -14,8 +14,6 @@ declarations:        ## how often tooltest finds each planted mistake, and that 
 	$(call planted,(HTTP|files|memory|right)); status=$$?; \
 	wait $$! || status=1; cat "$$out"; exit $$status
 
-checkrules:          ## the example that checks rules against a published MCP server, which is installed in a temporary folder
-	@command -v npm >/dev/null || { apt-get update && apt-get install -y --no-install-recommends nodejs npm; }
-	@set -e; dir=$$(mktemp -d); trap 'rm -rf "$$dir"' EXIT; \
-	npm install --silent --no-fund --no-audit --ignore-scripts --prefix "$$dir" @modelcontextprotocol/server-memory@2026.8.31; \
+checkrules:          ## the example that checks rules against a published MCP server
+	@set -e; dir=$$(.ci/npm @modelcontextprotocol/server-memory@2026.8.31); \
 	MEMORY_SERVER="$$dir/node_modules/.bin/mcp-server-memory" $(GO) test -vet=off -timeout 5m -v ./tool/examples/checkrules

@@ -1,11 +1,10 @@
 package tooltest
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"maps"
-	"reflect"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -38,41 +37,38 @@ func diff(before, after string) []change {
 }
 
 func diffJSON(before, after string) []change {
-	a, b := membersOf(decode(before)), membersOf(decode(after))
+	a, b := rawMembers([]byte(before)), rawMembers([]byte(after))
 	if a == nil || b == nil {
 		return nil
 	}
 	return diffMembers("", "", a, b)
 }
 
-func diffMembers(path, record string, before, after map[string]any) []change {
+// diffMembers decodes only the members that differ, because most of a large state does not.
+func diffMembers(path, record string, before, after map[string]json.RawMessage) []change {
 	all := maps.Clone(before)
 	maps.Copy(all, after)
-	names := slices.Sorted(maps.Keys(all))
+	names := sortedKeys(all)
 	for _, name := range names {
 		if isScalar(all[name]) && len(record) < 200 {
-			record += " " + encode(all[name])
+			record += " " + canonical(all[name])
 		}
 	}
 	var changes []change
 	for _, name := range names {
-		a, wasThere := before[name]
-		b, isThere := after[name]
-		if wasThere == isThere && reflect.DeepEqual(a, b) {
+		a, b := before[name], after[name]
+		if bytes.Equal(a, b) {
 			continue
 		}
 		c := change{path: path + "/" + name, record: record}
-		if inA, inB := membersOf(a), membersOf(b); inA != nil && inB != nil {
+		if inA, inB := rawMembers(a), rawMembers(b); inA != nil && inB != nil {
 			changes = append(changes, diffMembers(c.path, record, inA, inB)...)
 			continue
 		}
-		if wasThere {
-			c.before = encode(a)
+		c.before, c.after = canonical(a), canonical(b)
+		if c.before != c.after {
+			changes = append(changes, c)
 		}
-		if isThere {
-			c.after = encode(b)
-		}
-		changes = append(changes, c)
 	}
 	return changes
 }
@@ -143,26 +139,30 @@ func encode(value any) string {
 	return string(text)
 }
 
-// membersOf returns the members of an object, or the items of an array by index, or else nil.
-func membersOf(value any) map[string]any {
-	switch value := value.(type) {
-	case map[string]any:
-		return value
-	case []any:
-		members := map[string]any{}
-		for i, item := range value {
-			members[strconv.Itoa(i)] = item
-		}
-		return members
+// canonical returns JSON in one spelling, and "" for a member that is not there.
+func canonical(raw json.RawMessage) string {
+	if raw == nil {
+		return ""
 	}
-	return nil
+	return encode(decode(string(raw)))
 }
 
-// isScalar reports whether a decoded value is a string or a number.
-func isScalar(value any) bool {
-	switch value.(type) {
-	case string, json.Number:
-		return true
+// rawMembers returns the members of an object, or the items of an array by index, or else nil.
+func rawMembers(text []byte) map[string]json.RawMessage {
+	var members map[string]json.RawMessage
+	if json.Unmarshal(text, &members) == nil {
+		return members
 	}
-	return false
+	var items []json.RawMessage
+	if json.Unmarshal(text, &items) != nil {
+		return nil
+	}
+	members = map[string]json.RawMessage{}
+	for i, item := range items {
+		members[strconv.Itoa(i)] = item
+	}
+	return members
 }
+
+// isScalar reports whether a value is a string or a number.
+func isScalar(raw json.RawMessage) bool { return strings.IndexByte(`"-`+digits, raw[0]) >= 0 }

@@ -36,11 +36,14 @@
 //  2. It runs up to 100 variations for each tool. They add or omit optional arguments, spell a
 //     value differently, or replace it with a similar one from the other examples, from their
 //     results or from the state. A test without any examples keeps to its Words and Values.
-//  3. It tries pairs of these calls that may overlap, within the budget of [World.Pairs].
-//  4. For each tool that changes the state, it runs up to 8 calls concurrently, 20 times. The
+//  3. It fits arguments together, with up to 6,000 calls for a tool. If another order gives a new
+//     error, it tries the values that stand near that order in the state or in results, such as its
+//     items, and goes on while the error changes. Lists are cut to one item for this.
+//  4. It tries pairs of these calls that may overlap, within the budget of [World.Pairs].
+//  5. For each tool that changes the state, it runs up to 8 calls concurrently, 20 times. The
 //     bodies start at the same instant, and yield the processor whenever they use their context.
 //     That finds stores that do not survive concurrent use, such as one file for all records.
-//  5. It tries random messages of 2 to 8 calls. Only this step depends on rapid's seed.
+//  6. It tries random messages of 2 to 8 calls. Only this step depends on rapid's seed.
 //
 // # What it can miss
 //
@@ -49,11 +52,12 @@
 // argument reach some dozens of records, and 64 at most. Effects that are neither in a result nor in
 // the digest, such as a sent mail, are not compared.
 //
-// A variation mostly changes one argument of an example. So a case that needs two arguments to fit,
-// such as a certain customer and a large amount, needs an example of its own. A state that takes
-// several calls to reach, such as two cancelled orders, is seldom tried. Put such records into the
-// fresh world. A special record needs an example that reads it if its name is a number or several
-// words and looks unlike the others, as the account 9000 does beside a1 and a2.
+// A case needs an example of its own if it takes a value that is in neither the state nor a result,
+// such as a large amount, or a list of several items that fit. So does one with three arguments
+// that must fit, if the tool gives the same error for each. [Check] logs which tools have changed
+// few records. A state that takes several calls to reach, such as two cancelled orders, is seldom
+// tried. Put such records into the fresh world. A special record needs an example that reads it if
+// its name is a long number or several words and looks unlike the others.
 //
 // Some calls give the same results in either order, and go wrong only if they overlap at the wrong
 // instant. If that instant is a few instructions long, finding it takes luck. Run the test with

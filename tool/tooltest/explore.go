@@ -8,7 +8,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
 
@@ -19,38 +18,6 @@ const (
 	maxVariations = 80
 	maxFollowUps  = 20
 )
-
-// A probe is what a call does by itself in a fresh world. Probes only guide the search: a failure
-// always comes from compare.
-type probe struct {
-	call    tool.Call
-	class   plan.Call
-	result  result
-	state   string
-	changes []change
-	words   []string // of the arguments, the result and the changes; sorted
-
-	// repeats counts the earlier probes of the tool that claim and change the same things.
-	repeats int
-}
-
-func (p *probe) writes() bool { return len(p.changes) > 0 }
-
-// works reports whether the call has done something that others can disturb.
-func (p *probe) works() bool { return !p.result.failed || p.writes() }
-
-// texts returns the strings among the arguments.
-func (p *probe) texts() []string { return textsIn(decode(p.call.Arguments)) }
-
-// commonChange returns a change of p at a place that other changes too.
-func (p *probe) commonChange(other *probe) (change, bool) {
-	for _, a := range p.changes {
-		if slices.ContainsFunc(other.changes, func(b change) bool { return a.place() == b.place() }) {
-			return a, true
-		}
-	}
-	return change{}, false
-}
 
 // explore runs the examples and their variations, to learn which calls are worth combining.
 func (c *checker[W]) explore(t rapid.TB) {
@@ -71,11 +38,14 @@ func (c *checker[W]) explore(t rapid.TB) {
 		// Such a test can rely on Words to keep the tools away from other things.
 		v.vocabulary.focusOnGiven()
 	}
-	c.probeVariations(t, v, seeds, c.scaled(maxVariations))
+	c.probeVariations(t, seeds, c.scaled(maxVariations), v.calls)
 	if len(examples) > 0 {
-		// Variations reach things that no call names yet, such as a new backup file.
-		v.vocabulary.focusOnUnnamed(c.probes)
-		c.probeVariations(t, v, seeds, c.scaled(maxFollowUps))
+		c.readResults(v.vocabulary)
+		c.source.varier, c.source.forms = v, map[tool.Call]*form{}
+		for _, tested := range c.source.tools {
+			c.fitArguments(t, tested, seeds)
+		}
+		c.followChanges(t, v, seeds)
 	}
 	c.probes = withoutNonsense(c.probes, c.freshState)
 	sortByNovelty(c.probes)
@@ -93,15 +63,74 @@ func (c *checker[W]) explore(t rapid.TB) {
 	}
 }
 
+// readResults adds what the digest may leave out because it never changes, such as a catalogue.
+func (c *checker[W]) readResults(v *vocabulary) {
+	var results []string
+	for _, p := range c.probes {
+		if p.works() && !p.writes() {
+			results = append(results, p.result.content)
+		}
+	}
+	for _, text := range distinct(results) {
+		v.read(text)
+	}
+}
+
+// fitArguments probes calls of a tool in which several arguments differ from an example.
+func (c *checker[W]) fitArguments(t rapid.TB, tested *tool.Tool, seeds []tool.Call) {
+	// Most of these calls fail, and the variations have already shown what errors change.
+	isOwn := func(p *probe) bool { return p.call.Name == tested.Name }
+	own := filter(c.probes, isOwn)
+	errorsWrite := slices.ContainsFunc(own, func(p *probe) bool { return p.result.failed && p.writes() })
+	pr := &prober[W]{checker: c, t: t, watched: seeds, trustErrors: !errorsWrite}
+	defer pr.close()
+
+	f := fitter{run: pr.next, known: map[tool.Call]*probe{}, budget: c.scaled(fitBudget)}
+	for _, p := range own {
+		f.known[p.call] = p
+	}
+	var forms []*form
+	for _, seed := range callsOf(tested, seeds) {
+		forms = append(forms, c.source.form(seed))
+	}
+	c.addProbes(f.search(forms))
+}
+
+// followChanges tries the names of things that have changed and that no call names yet, such as a
+// new backup file or an account for fees.
+func (c *checker[W]) followChanges(t rapid.TB, v varier, seeds []tool.Call) {
+	var changed, named []string
+	for _, p := range c.probes {
+		changed = append(changed, wordsOfChanges(p)...)
+		named = append(named, p.named...)
+	}
+	isNamed := setOf(named)
+	unnamed := filter(distinct(changed), func(word string) bool { return !isNamed[word] })
+	choices := func(argument, value string) []string { return v.vocabulary.anyOf(unnamed, argument, value) }
+	c.probeVariations(t, seeds, c.scaled(maxFollowUps), func(tested *tool.Tool, seeds []tool.Call) []tool.Call {
+		var lists [][]tool.Call
+		for _, seed := range callsOf(tested, seeds) {
+			lists = append(lists, v.form(seed, choices).variations())
+		}
+		return distinct(interleave(lists))
+	})
+}
+
+func callsOf(tested *tool.Tool, calls []tool.Call) []tool.Call {
+	return filter(calls, func(call tool.Call) bool { return call.Name == tested.Name })
+}
+
 // probeVariations probes up to limit variations for each tool that have not been tried.
-func (c *checker[W]) probeVariations(t rapid.TB, v varier, seeds []tool.Call, limit int) {
+func (c *checker[W]) probeVariations(
+	t rapid.TB, seeds []tool.Call, limit int, vary func(*tool.Tool, []tool.Call) []tool.Call,
+) {
 	tried := map[tool.Call]bool{}
 	for _, p := range c.probes {
 		tried[p.call] = true
 	}
 	var lists [][]tool.Call
 	for _, tested := range c.source.tools {
-		untried := filter(v.calls(tested, seeds), func(call tool.Call) bool { return !tried[call] })
+		untried := filter(vary(tested, seeds), func(call tool.Call) bool { return !tried[call] })
 		lists = append(lists, c.choose(t, untried, limit))
 	}
 	c.addProbes(c.probe(t, interleave(lists), seeds))
@@ -138,7 +167,7 @@ func withoutNonsense(probes []*probe, state string) []*probe {
 			known[text] = true
 		}
 	}
-	isUnknown := func(text string) bool { return !known[text] }
+	isUnknown := func(text string) bool { return !known[text] && !isNumber(text) }
 	return filter(probes, func(p *probe) bool { return !slices.ContainsFunc(p.texts(), isUnknown) })
 }
 
@@ -190,6 +219,12 @@ func (c *checker[W]) findSequences(t rapid.TB, examples []tool.Call) {
 	}
 }
 
+func (c *checker[W]) needsEarlierCall(tested *tool.Tool) bool {
+	return slices.ContainsFunc(c.sequences, func(calls []tool.Call) bool {
+		return calls[len(calls)-1].Name == tested.Name
+	})
+}
+
 // invent runs random messages if some tools have not succeeded yet, and returns calls of these
 // tools that did.
 func (c *checker[W]) invent(t rapid.TB) []tool.Call {
@@ -232,46 +267,9 @@ func (c *checker[W]) addProbes(probes []*probe) {
 	for _, p := range probes {
 		// The arguments that are Words come first, so that random calls beside it mean the same.
 		isWord := func(word string) bool { return slices.Contains(c.world.Words, word) }
-		words := append(filter(wordsOf(p.call.Arguments), isWord), c.world.Words...)
+		words := append(filter(p.named, isWord), c.world.Words...)
 		c.noteResult(p.call, first(3, distinct(words)), p.result)
 	}
-}
-
-// probe runs each call by itself, and notes if it changes the classification of a watched call.
-func (c *checker[W]) probe(t rapid.TB, calls, watched []tool.Call) []*probe {
-	var probes []*probe
-	for len(probes) < len(calls) {
-		probes = append(probes, c.probeUntilChange(t, calls[len(probes):], watched)...)
-	}
-	return probes
-}
-
-// probeUntilChange uses one world until a call changes it, because worlds cost more than calls.
-func (c *checker[W]) probeUntilChange(t rapid.TB, calls, watched []tool.Call) []*probe {
-	w := c.open(t)
-	defer w.close()
-	before := w.classify(watched...)
-	var probes []*probe
-	for i, call := range calls {
-		p := &probe{call: call, class: w.classify(call)[0], state: c.freshState}
-		p.result = w.runAlone(call)
-		c.noteUnclaimed(w, calls[:i+1])
-		state := w.state()
-		p.changes = diff(c.freshState, state)
-		p.words = wordsOfProbe(p)
-		probes = append(probes, p)
-		if !p.writes() {
-			continue
-		}
-		p.state = state
-		for j, after := range w.classify(watched...) {
-			if !p.class.Exclusive() && !after.Exclusive() && !covers(before[j], after) {
-				c.suspects = append(c.suspects, []tool.Call{call, watched[j]})
-			}
-		}
-		break
-	}
-	return probes
 }
 
 func (c *checker[W]) noteUnclaimed(w *instance, calls []tool.Call) {
@@ -286,10 +284,7 @@ func sortByNovelty(probes []*probe) {
 	count := map[string]int{}
 	alike := map[*probe]int{}
 	for _, p := range probes {
-		kind := fmt.Sprint(p.call.Name, p.class, p.result.failed)
-		for _, change := range p.changes {
-			kind += "\n" + change.place()
-		}
+		kind := p.kind()
 		p.repeats = count[kind]
 		count[kind]++
 

@@ -1,6 +1,11 @@
 package tooltest
 
-import "slices"
+import (
+	"maps"
+	"slices"
+)
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // first returns at most n elements.
 func first[E any](n int, list []E) []E { return slices.Clip(list[:min(n, len(list))]) }

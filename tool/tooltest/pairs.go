@@ -10,42 +10,89 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
-// screenedPerPair is how many calls screenPairs may make for each pair of the budget.
-const screenedPerPair = 20
+// These bound the pairs of calls.
+const (
+	screenedPerPair = 20  // calls that screenPairs shares out for each pair of the budget
+	maxRelated      = 20  // further calls that it makes after each change
+	maxPaired       = 100 // calls of each tool that tryPairs ranks
+)
 
 // screenPairs tests the pairs of a call that changes the state and one that does not. The probe of
 // the latter shows what it returns if it runs first. For the other order, all of them can share
 // the world in which the change was made.
 func (c *checker[W]) screenPairs(t rapid.TB) failure {
 	budget := screenedPerPair * c.world.Pairs
-	var search func(writer *probe, readers []*probe) failure
-	search = func(writer *probe, readers []*probe) failure {
-		if len(readers) == 0 || budget <= 0 {
-			return failure{}
-		}
-		readers = first(budget, readers)
-		budget -= max(len(readers), screenedPerPair) // The world has a cost too.
-		if !c.disturbs(t, writer, readers) {
-			return failure{}
-		}
-		if len(readers) == 1 {
-			return c.compareAndShrink(t, []tool.Call{writer.call, readers[0].call}, 0)
-		}
-		half := len(readers) / 2
-		f := search(writer, readers[:half])
-		if f.found() {
-			return f
-		}
-		return search(writer, readers[half:])
-	}
-	for _, writer := range filter(c.probes, (*probe).writes) {
-		isReader := func(p *probe) bool { return !p.writes() && !plan.Conflict(writer.class, p.class) }
-		f := search(writer, filter(c.probes, isReader))
+	writers := filter(c.probes, (*probe).writes)
+	readers := filter(c.probes, func(p *probe) bool { return !p.writes() })
+	sortByRarity(readers)
+	related := relatedReaders(writers, readers)
+	for _, writer := range first(c.world.Pairs, writers) {
+		mayOverlap := func(p *probe) bool { return !plan.Conflict(writer.class, p.class) }
+		// The first writers are the most different ones, so they get the largest shares.
+		share := first(budget/screenedPerPair, filter(readers, mayOverlap))
+		screened := distinct(slices.Concat(related[writer], share))
+		budget = max(0, budget-len(screened))
+		f := c.screen(t, writer, screened)
 		if f.found() {
 			return f
 		}
 	}
 	return failure{}
+}
+
+// sortByRarity moves frequent answers, such as "not found", to the end.
+func sortByRarity(probes []*probe) {
+	count := map[string]int{}
+	for _, p := range probes {
+		count[p.call.Name+p.outcome]++
+	}
+	slices.SortStableFunc(probes, func(a, b *probe) int {
+		return count[a.call.Name+a.outcome] - count[b.call.Name+b.outcome]
+	})
+}
+
+// relatedReaders returns, for each writer, some readers that may overlap it and name something near
+// its changes. Rare words come first, because ids are rare and the names of fields are not.
+func relatedReaders(writers, readers []*probe) map[*probe][]*probe {
+	namedBy := map[string][]*probe{}
+	for _, p := range readers {
+		for _, word := range p.named {
+			namedBy[word] = append(namedBy[word], p)
+		}
+	}
+	frequency := frequencies(writers)
+	related := map[*probe][]*probe{}
+	for _, writer := range writers {
+		words := distinct(wordsOfChanges(writer))
+		slices.SortStableFunc(words, func(a, b string) int { return frequency[a] - frequency[b] })
+		var likely []*probe
+		for _, word := range words {
+			for _, p := range namedBy[word] {
+				isNew := len(likely) < maxRelated && !slices.Contains(likely, p)
+				if isNew && !plan.Conflict(writer.class, p.class) {
+					likely = append(likely, p)
+				}
+			}
+		}
+		related[writer] = likely
+	}
+	return related
+}
+
+// screen finds a reader that the writer disturbs, by halving their list.
+func (c *checker[W]) screen(t rapid.TB, writer *probe, readers []*probe) failure {
+	if len(readers) == 0 || !c.disturbs(t, writer, readers) {
+		return failure{}
+	}
+	if len(readers) == 1 {
+		return c.compareAndShrink(t, []tool.Call{writer.call, readers[0].call}, 0)
+	}
+	half := len(readers) / 2
+	f := c.screen(t, writer, readers[:half])
+	if f.found() {
+		return f
+	}
+	return c.screen(t, writer, readers[half:])
 }
 
 // disturbs reports whether any of the readers behaves differently after the writer.
@@ -72,18 +119,16 @@ type pair struct {
 func (c *checker[W]) tryPairs(t rapid.TB) failure {
 	t.Helper()
 	working := filter(c.probes, (*probe).works)
-	frequency := map[string]int{}
+	frequency := frequencies(working)
 	byTool := map[string][]*probe{}
 	for _, p := range working {
 		byTool[p.call.Name] = append(byTool[p.call.Name], p)
-		for _, word := range p.words {
-			frequency[word]++
-		}
 	}
+	paired := c.scaled(maxPaired)
 	var lists [][]pair
 	for i, a := range c.source.tools {
 		for _, b := range c.source.tools[i:] {
-			list := rankPairs(byTool[a.Name], byTool[b.Name], frequency)
+			list := rankPairs(first(paired, byTool[a.Name]), first(paired, byTool[b.Name]), frequency)
 			if len(list) > 0 {
 				lists = append(lists, list)
 			}
@@ -98,9 +143,20 @@ func (c *checker[W]) tryPairs(t rapid.TB) failure {
 			return f
 		}
 	}
-	t.Logf("tooltest: %d of %d examples and variations work; tried %d of %d pairs (World.Pairs)",
+	t.Logf("tooltest: %d of %d examples and variations work; tried %d of %d pairs",
 		len(working), len(c.probes), len(tried), len(all))
 	return failure{}
+}
+
+// frequencies returns how many probes have each word.
+func frequencies(probes []*probe) map[string]int {
+	frequency := map[string]int{}
+	for _, p := range probes {
+		for _, word := range p.words {
+			frequency[word]++
+		}
+	}
+	return frequency
 }
 
 // rankPairs returns the pairs of two tools' calls that may overlap, the most suspicious first.

@@ -104,6 +104,11 @@ func TestPlantedMistakes(t *testing.T) {
 	for _, m := range folderMistakes {
 		expect("files/"+m.name, folderFixture, m, *seeds, *seeds)
 	}
+	for _, m := range []mistake{hiddenWrite, hiddenRead} {
+		expect("keys/"+m.name, keyValue.check, m, *slowSeeds, *slowSeeds)
+		expect("rows/"+m.name, relational.check, m, *slowSeeds, *slowSeeds)
+	}
+	expect("right/keys", keyValue.check, mistake{}, *slowSeeds, 0)
 	expect("right/HTTP", deskFixture(overHTTP), mistake{}, *slowSeeds, 0)
 	expect("right/files", folderFixture, mistake{}, *slowSeeds, 0)
 
@@ -139,6 +144,7 @@ func seeded(seed int) *rand.Rand { return rand.New(rand.NewPCG(uint64(seed), 0))
 // arguments has those of all tools of the fixtures.
 type arguments struct {
 	ID, Email, Text, Status, From, To, Path, Folder string
+	Loan, Copy, Account                             string
 	IDs                                             []string
 	Amount, Plan                                    int
 	Cascade, Backup                                 bool

@@ -64,19 +64,6 @@ func sharesKey(a, b plan.Call) bool {
 	return slices.ContainsFunc(a.Claims, func(c plan.Claim) bool { return plan.Conflict(plan.Writes(c.Key), b) })
 }
 
-// textsIn returns the strings in a decoded value, sorted.
-func textsIn(value any) []string {
-	if text, ok := value.(string); ok {
-		return []string{text}
-	}
-	var texts []string
-	for _, member := range membersOf(value) {
-		texts = append(texts, textsIn(member)...)
-	}
-	slices.Sort(texts)
-	return texts
-}
-
 func proposeSpelling(a, b *probe) string {
 	plain := func(key string) string {
 		parent, name := path.Split(path.Clean(strings.ToLower(strings.TrimSpace(key))))
@@ -98,13 +85,15 @@ func proposeTree(a, b *probe) string { return treeHint(a.call.Name, a.class, b.c
 // proposeWrite looks for a change by a that fits a key of b better than those that a writes.
 func proposeWrite(a, b *probe) string {
 	for _, c := range a.changes {
-		_, ownFit := bestClaim(writesOf(a.class), c)
+		own, ownFit := bestClaim(writesOf(a.class), c)
 		claim, fit := bestClaim(b.class.Claims, c)
 		named := slices.Contains(wordsOf(a.call.Arguments), path.Base(claim.Key))
 		// The values around a change can name other records, so its path alone decides a tie.
 		_, ownPathFit := bestClaim(writesOf(a.class), change{path: c.path})
 		_, pathFit := bestClaim([]plan.Claim{claim}, change{path: c.path})
-		winsTie := named || pathFit > ownPathFit
+		// The tree reorders fits a change of reorders/paper better than the key stock/paper does.
+		fitsWhole := pathFit == len(namesOf(claim)) && ownPathFit < len(namesOf(own))
+		winsTie := named || pathFit > ownPathFit || pathFit == ownPathFit && fitsWhole
 		if fit > ownFit || fit > 0 && fit == ownFit && winsTie {
 			return proposeClaim(a, plan.Write, claim)
 		}
@@ -142,6 +131,14 @@ func proposeRead(a, b *probe) string {
 		return ""
 	}
 	claim, fit := bestClaim(written, change{record: b.call.Arguments})
+	for _, c := range a.changes {
+		// A change inside a record, such as a customer's card, can be what b names.
+		place := change{path: c.path}
+		isNamed := func(name string) bool { return slices.Contains(b.texts(), name) }
+		if fit == 0 && slices.ContainsFunc(strings.Split(c.path, "/"), isNamed) {
+			claim, fit = bestClaim(written, place)
+		}
+	}
 	if fit == 0 {
 		claim = written[0]
 	}
@@ -169,6 +166,8 @@ func writesOf(class plan.Call) []plan.Claim {
 	return filter(class.Claims, func(c plan.Claim) bool { return c.Access != plan.Read })
 }
 
+func namesOf(claim plan.Claim) []string { return wordsOf(strings.ReplaceAll(claim.Key, "/", " ")) }
+
 // bestClaim returns the claim whose key has the most names that occur in a change, and how many.
 // The last name, which is usually the id, must be among them.
 func bestClaim(claims []plan.Claim, c change) (best plan.Claim, bestFit int) {
@@ -178,7 +177,7 @@ func bestClaim(claims []plan.Claim, c change) (best plan.Claim, bestFit int) {
 		occurs[stem(word)] = true
 	}
 	for _, claim := range claims {
-		names := wordsOf(strings.ReplaceAll(claim.Key, "/", " "))
+		names := namesOf(claim)
 		fit := len(filter(names, func(name string) bool { return occurs[stem(name)] }))
 		if fit > bestFit && occurs[stem(names[len(names)-1])] {
 			best, bestFit = claim, fit

@@ -58,12 +58,13 @@ type World[W any] struct {
 	// worlds for each. Up to 20 times as many pairs get a cheaper test, in which many calls that
 	// change nothing share a world. The default is 40 for each tool, and the maximum a million.
 	//
-	// The numbers of variations and of concurrent runs follow in proportion, so this is the setting
-	// for a faster or a deeper test. A negative number leaves the examples and random messages.
+	// The numbers of variations and of concurrent runs follow in proportion. A negative number
+	// leaves the examples and random messages. To reach other records, add Examples instead.
 	Pairs int
 
 	// HintWideClaims logs the tools that seem to claim more than they use. That never fails the
-	// test, so run it with -v to see the hints.
+	// test, so run it with -v to see the hints. It does not question claims of single keys. A hint
+	// can be wrong if no call has reached the case that needs the claim.
 	HintWideClaims bool
 }
 
@@ -71,6 +72,10 @@ type World[W any] struct {
 // message in which calls can overlap that should not, or in which exec.CheckClaims finds a missing
 // claim, even if the tool ignores that error. It also fails for each tool that never succeeds,
 // because nothing is known about such a tool.
+//
+// With -v, it logs the examples that fail, and how many records each tool has changed. Read that: a
+// mistake can hide in a tool that has changed few. It tells records apart by the paths in a digest
+// that is JSON, and otherwise by lines.
 //
 // The flags of package rapid apply: -rapid.checks sets the number of random messages, 100 by
 // default. Rapid keeps those that have failed in testdata/rapid.
@@ -87,6 +92,7 @@ func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, e
 			t.Fatalf("%s", f.report)
 		}
 	}
+	c.logReach(t)
 	if world.HintWideClaims {
 		c.hintWideClaims(t)
 	}
@@ -105,22 +111,26 @@ func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, e
 	})
 }
 
-// Property returns the test of one random message that [Check] makes, for go test -fuzz:
+// Property returns a test of one random message, as in the last step of [Check], for go test -fuzz:
 //
 //	func FuzzNotes(f *testing.F) {
-//		f.Add(bytes.Repeat([]byte("seed input."), 200)) // rapid skips inputs that are too short
+//		f.Add(sha3.SumSHAKE256(nil, 4096)) // rapid needs enough random bytes for a message
 //		f.Fuzz(rapid.MakeFuzz(tooltest.Property(f, world, notesTools)))
 //	}
 //
+// Run it with -fuzzminimizetime 1x, or the fuzzer spends its time on shortening inputs. The input
+// chooses calls that the search of Check has found, and other values for their arguments.
+//
 // Keep a test with Check too: only that tries pairs, and reports tools that never succeed. The
-// fuzzer starts several processes, whose worlds must not share state. The returned function is not
-// safe for concurrent use.
+// fuzzer starts several processes, so add -parallel 1 if their worlds would share a database. The
+// returned function is not safe for concurrent use.
 //
 // Property runs the examples and their variations before it returns, because the fuzzer allows only
 // 10 seconds for each input.
 func Property[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, error)) func(*rapid.T) {
 	t.Helper()
 	c := newChecker(t, world, tools)
+	c.source.fuzzing = true
 	return func(t *rapid.T) {
 		f := c.tryRandomMessage(t)
 		if f.found() {

@@ -233,10 +233,13 @@ func variationsOf[E any](values []E, newMode bool) []variation {
 
 func numbersIn(texts []string) []any {
 	var numbers []any
-	for _, text := range texts {
-		if n, ok := decode(text).(json.Number); ok {
-			numbers = append(numbers, n)
-		}
+	for _, text := range filter(texts, isNumber) {
+		numbers = append(numbers, decode(text))
 	}
 	return numbers
+}
+
+func isNumber(text string) bool {
+	_, ok := decode(text).(json.Number)
+	return ok
 }

@@ -15,6 +15,7 @@ import (
 type vocabulary struct {
 	terms  []*term // those that are offered, in the order of their first use
 	byText map[string]*term
+	layout *layout
 }
 
 // A term is a value with what is known about its meaning.
@@ -23,10 +24,8 @@ type term struct {
 	shape      string
 	arguments  []string        // the names of the arguments that have this value in examples
 	touched    bool            // an example returns it, or changes something near it
-	changed    bool            // a call changes something near it, but no call names it
 	listed     bool            // it is among World.Words
 	neighbours map[string]bool // the words directly before and after it in the fresh state
-	origin     *term           // the name from which a tool has made it, as a.txt for a.txt.bak
 }
 
 // These bound how many other values replace one value.
@@ -37,7 +36,7 @@ const (
 )
 
 func newVocabulary(examples []*probe, state string, words []string) *vocabulary {
-	v := &vocabulary{byText: map[string]*term{}}
+	v := &vocabulary{byText: map[string]*term{}, layout: newLayout()}
 	for _, p := range examples {
 		v.addArgument("", decode(p.call.Arguments))
 	}
@@ -49,14 +48,20 @@ func newVocabulary(examples []*probe, state string, words []string) *vocabulary 
 			v.term(word).touched = true
 		}
 	}
+	v.read(state)
+	return v
+}
+
+// read adds the words of the state or of a result.
+func (v *vocabulary) read(text string) {
 	previous := v.term("")
-	for _, word := range wordsOf(state) {
+	for _, word := range wordsOf(text) {
 		current := v.term(word)
 		current.neighbours["after "+previous.text] = true
 		previous.neighbours["before "+word] = true
 		previous = current
 	}
-	return v
+	v.layout.add(text)
 }
 
 func (v *vocabulary) term(text string) *term {
@@ -88,31 +93,6 @@ func (v *vocabulary) addArgument(name string, value any) {
 // focusOnGiven offers from now on no word that is only in the state or in a result.
 func (v *vocabulary) focusOnGiven() { v.terms = filter(v.terms, (*term).isGiven) }
 
-// focusOnUnnamed offers from now on only the words near changes that are in no call's arguments.
-func (v *vocabulary) focusOnUnnamed(probes []*probe) {
-	var arguments []string
-	for _, p := range probes {
-		arguments = append(arguments, wordsOf(p.call.Arguments)...)
-	}
-	named := setOf(arguments)
-	var unnamed []*term
-	for _, p := range filter(probes, (*probe).writes) {
-		nearChanges := setOf(wordsOfChanges(p))
-		for _, word := range filter(p.words, func(word string) bool { return !named[word] }) {
-			t := v.term(word)
-			t.changed = t.changed || nearChanges[word]
-			for _, argument := range p.texts() {
-				origin := v.byText[argument]
-				if origin != nil && origin.isName() && strings.Contains(word, argument) {
-					t.origin = origin
-				}
-			}
-			unnamed = append(unnamed, t)
-		}
-	}
-	v.terms = distinct(unnamed)
-}
-
 // isGiven reports whether the term is among World.Words or the arguments of the examples.
 func (t *term) isGiven() bool { return t.listed || len(t.arguments) > 0 }
 
@@ -129,6 +109,40 @@ func (v *vocabulary) similar(argument, value string) []string {
 	texts := v.best(maxLikely, score)
 	likely := filter(texts, func(text string) bool { return v.byText[text].isSameKind(original) })
 	return distinct(slices.Concat(first(maxForName, texts), likely))
+}
+
+// sameKind returns all values of the same kind as that of an argument, if that names something.
+func (v *vocabulary) sameKind(argument, value string) []string {
+	original := v.byText[value]
+	if original == nil || !original.isName() {
+		return nil
+	}
+	var texts []string
+	for _, t := range v.terms {
+		alike := t.isSameKind(original) && isDigits(t.text) == isDigits(value)
+		if (alike || slices.Contains(t.arguments, argument)) && t.canReplace(argument, original) {
+			texts = append(texts, t.text)
+		}
+	}
+	return texts
+}
+
+// inOneColumn reports whether two values have at least two neighbours in common.
+func (v *vocabulary) inOneColumn(a, b string) bool {
+	first, second := v.byText[a], v.byText[b]
+	return first != nil && second != nil && first.commonNeighbours(second) >= 2
+}
+
+// anyOf returns those of the words that can replace a name, however unlike it they look.
+func (v *vocabulary) anyOf(words []string, argument, value string) []string {
+	original := v.term(value)
+	if !original.isName() {
+		return nil
+	}
+	words = filter(words, func(word string) bool { return v.term(word).canReplace(argument, original) })
+	likeness := func(word string) int { return v.term(word).likeness(argument, original) }
+	slices.SortStableFunc(words, func(a, b string) int { return likeness(b) - likeness(a) })
+	return words
 }
 
 // guesses returns values for an argument that an example does not have.
@@ -155,22 +169,22 @@ func (v *vocabulary) best(limit int, score func(*term) int) []string {
 	return first(limit, texts)
 }
 
+// canReplace reports whether it is safe to try t in place of the original value of an argument.
+func (t *term) canReplace(argument string, original *term) bool {
+	if t == original || !t.isGiven() && leadsOutside(t.text) {
+		return false
+	}
+	// A time stamp must not become a count or a number of seconds to wait.
+	muchLarger := isDigits(original.text) && isDigits(t.text) && len(t.text) > len(original.text)+1
+	return !muchLarger || slices.Contains(t.arguments, argument)
+}
+
 // likeness scores t as a replacement for the original value of an argument. Zero means unfit.
 func (t *term) likeness(argument string, original *term) int {
 	sameArgument := slices.Contains(t.arguments, argument)
-	bothListed := t.listed && original.listed
-	switch {
-	case t == original:
+	alike := t.shape == original.shape || sameArgument || t.listed && original.listed
+	if !alike || !t.canReplace(argument, original) {
 		return 0
-	case !t.isGiven() && leadsOutside(t.text):
-		return 0
-	case t.origin != nil && (t.origin.shape == original.shape || t.origin.listed && original.listed):
-		return 5
-	case t.shape != original.shape && !sameArgument && !bothListed:
-		// A special record, such as the account "fees" beside a1 and a2, comes after all others.
-		return points(1, t.changed && !isDigits(t.text))
-	case !sameArgument && isDigits(t.text) && len(t.text) > len(original.text)+1:
-		return 0 // A time stamp must not become a count or a number of seconds to wait.
 	}
 	return 1 + points(6, sameArgument) + points(4, t.isSameKind(original)) +
 		points(2, len(t.arguments) > 0) + points(2, t.touched) + points(1, len(t.text) == len(original.text))
@@ -180,15 +194,17 @@ func (t *term) likeness(argument string, original *term) int {
 // same word in the state, as the values of one column do.
 func (t *term) isSameKind(other *term) bool {
 	distinctive := t.shape != shapeOf("word") && t.shape != shapeOf("1")
-	if t.listed && other.listed || distinctive && t.shape == other.shape {
-		return true
-	}
+	return t.listed && other.listed || distinctive && t.shape == other.shape || t.commonNeighbours(other) > 0
+}
+
+func (t *term) commonNeighbours(other *term) int {
+	count := 0
 	for neighbour := range t.neighbours {
 		if other.neighbours[neighbour] {
-			return true
+			count++
 		}
 	}
-	return false
+	return count
 }
 
 func points(n int, condition bool) int {
@@ -211,10 +227,17 @@ var (
 	escapes       = strings.NewReplacer(`\n`, " ", `\t`, " ", `\"`, `"`)
 )
 
-// wordsOf returns what can be an id, a path or an address in a text, and short names in quotes.
+// wordsOf returns what can be an id, a path or an address in a text, the parts of keys such as
+// orders/W2, and short names in quotes.
 func wordsOf(text string) []string {
 	text = escapes.Replace(text)
 	words := wordPattern.FindAllString(text, -1)
+	for _, word := range slices.Clone(words) {
+		isURL := strings.HasPrefix(word, "//") // Its host is not in the world.
+		if strings.Contains(word, "/") && !isURL {
+			words = append(words, wordsOf(strings.ReplaceAll(word, "/", " "))...)
+		}
+	}
 	for _, match := range phrasePattern.FindAllStringSubmatch(text, -1) {
 		words = append(words, match[1])
 	}
@@ -230,7 +253,7 @@ func wordsOfChanges(p *probe) []string {
 }
 
 func wordsOfProbe(p *probe) []string {
-	words := append(wordsOf(p.call.Arguments), wordsOfChanges(p)...)
+	words := slices.Concat(p.named, wordsOfChanges(p))
 	if !p.result.failed {
 		words = append(words, wordsOf(p.result.content)...)
 	}

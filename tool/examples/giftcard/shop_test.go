@@ -1,7 +1,7 @@
 package main
 
 import (
-	"bytes"
+	"crypto/sha3"
 	"encoding/json"
 	"testing"
 
@@ -28,6 +28,6 @@ func TestDeclarations(t *testing.T) {
 }
 
 func FuzzDeclarations(f *testing.F) {
-	f.Add(bytes.Repeat([]byte("seed input."), 200)) // rapid skips inputs that are too short
+	f.Add(sha3.SumSHAKE256(nil, 4096)) // rapid needs enough random bytes for a message
 	f.Fuzz(rapid.MakeFuzz(tooltest.Property(f, world, (*shop).tools)))
 }

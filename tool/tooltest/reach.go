@@ -1,0 +1,87 @@
+package tooltest
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"pgregory.net/rapid"
+)
+
+// fewRecords is the largest number of changed records for which the log asks for another example.
+const fewRecords = 3
+
+// logReach says how far the calls of each changing tool have got.
+func (c *checker[W]) logReach(t rapid.TB) {
+	t.Helper()
+	working := filter(c.probes, (*probe).works)
+	ids := map[string]bool{}
+	for _, p := range working {
+		for _, claim := range p.class.Claims {
+			name := path.Base(claim.Key)
+			ids[name] = ids[name] || !claim.Tree && slices.Contains(p.named, name)
+		}
+	}
+	for _, tested := range c.source.tools {
+		own := filter(working, func(p *probe) bool { return p.call.Name == tested.Name })
+		tables := changedRecords(own, ids)
+		if len(tables) == 0 && !c.needsEarlierCall(tested) {
+			continue
+		}
+		var counts []string
+		most := 0
+		for _, table := range sortedKeys(tables) {
+			count := len(distinct(tables[table]))
+			most = max(most, count)
+			counts = append(counts, describeCount(count, table))
+		}
+		line := "changed " + strings.Join(counts, " and ")
+		if len(tables) == 0 {
+			line = "changed no record of a fresh world"
+		}
+		if most <= fewRecords {
+			line += ": if it treats other records differently, add an example"
+		}
+		t.Logf("tooltest: %s %s", tested.Name, line)
+	}
+}
+
+func describeCount(count int, table string) string {
+	text := fmt.Sprintf("%d records", count)
+	if count == 1 {
+		text = "1 record"
+	}
+	if table != "" {
+		text += " in " + table
+	}
+	return text
+}
+
+// changedRecords returns the records that the probes change, by table.
+func changedRecords(probes []*probe, ids map[string]bool) map[string][]string {
+	tables := map[string][]string{}
+	for _, p := range probes {
+		for _, c := range p.changes {
+			table, record := recordOf(c, ids)
+			tables[table] = append(tables[table], record)
+		}
+	}
+	return tables
+}
+
+// recordOf guesses which record a change belongs to. In JSON, its name is the first one in the path
+// that is among the ids or has a digit, or else the second one. In other text, a record is a line.
+func recordOf(c change, ids map[string]bool) (table, record string) {
+	if c.path == "" {
+		return "", c.place()
+	}
+	names := strings.Split(c.path[1:], "/")
+	i := slices.IndexFunc(names, func(name string) bool {
+		return ids[name] || strings.ContainsAny(name, digits)
+	})
+	if i < 0 {
+		i = min(1, len(names)-1)
+	}
+	return strings.Join(names[:i], "/"), names[i]
+}

@@ -1,0 +1,114 @@
+package tooltest_test
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/failing"
+	"github.com/keywave-go/keywave/tool/tooltest"
+)
+
+// reportOnRows checks tools on a key-value store whose digest is its map as JSON.
+func reportOnRows(t *testing.T, rows row, declarations []declaration, run func(row, string, arguments) (string, error), examples ...tool.Call) string {
+	var current *notes
+	tools, err := toolsOf(declarations, mistake{}, func(_ context.Context, name string, in arguments) (string, error) {
+		current.mu.Lock()
+		defer current.mu.Unlock()
+		return run(current.texts, name, in)
+	})
+	world := tooltest.World[*notes]{
+		New:      func() (*notes, error) { return &notes{texts: maps.Clone(rows)}, nil },
+		Digest:   func(n *notes) (string, error) { return string(mustJSON(n.texts)), nil },
+		Examples: examples,
+	}
+	return failing.Report(t, func(t testing.TB) {
+		tooltest.Check(t, world, func(n *notes) ([]*tool.Tool, error) {
+			current = n
+			return tools, err
+		})
+	})
+}
+
+func TestThePartsOfAKeyAreIDs(t *testing.T) {
+	rows := row{"orders/W1": "card", "orders/W2": "gift", "customers/C1": "10", "customers/C2": "20"}
+	declarations := []declaration{
+		{"get_customer", "id", func(in arguments) plan.Call { return plan.Reads("customers/" + in.ID) }},
+		{"cancel", "id", func(in arguments) plan.Call { return plan.Writes("orders/" + in.ID) }},
+	}
+	run := func(rows row, name string, in arguments) (string, error) {
+		switch {
+		case name == "get_customer":
+			return rows["customers/"+in.ID], nil
+		case rows["orders/"+in.ID] == "":
+			return "", errNotFound
+		case rows["orders/"+in.ID] == "gift":
+			rows["customers/C2"] = "50"
+		}
+		rows["orders/"+in.ID] = "cancelled"
+		return "done", nil
+	}
+	report := reportOnRows(t, rows, declarations, run,
+		tool.Call{Name: "get_customer", Arguments: `{"id":"C1"}`}, tool.Call{Name: "cancel", Arguments: `{"id":"W1"}`})
+	assert.Contains(t, report, `let cancel also claim plan.Writes("customers/C2")`)
+}
+
+func TestTwoArgumentsAreFittedEvenIfAllErrorsAreTheSame(t *testing.T) {
+	rows := row{"W1": "card_1", "W2": "gift_2", "card_1": "0", "gift_2": "20"}
+	declarations := []declaration{
+		{"balance", "id", func(in arguments) plan.Call { return plan.Reads(in.ID) }},
+		{"pay", "id account", func(in arguments) plan.Call { return plan.Writes(in.ID) }},
+	}
+	run := func(rows row, name string, in arguments) (string, error) {
+		if name == "balance" {
+			return rows[in.ID], nil
+		}
+		if !strings.Contains(in.Account, "_") || rows[in.ID] != in.Account {
+			return "", errors.New("refused")
+		}
+		rows[in.ID] = "paid"
+		if in.Account == "gift_2" {
+			rows[in.Account] = "5"
+		}
+		return "done", nil
+	}
+	report := reportOnRows(t, rows, declarations, run,
+		tool.Call{Name: "balance", Arguments: `{"id":"gift_2"}`}, tool.Call{Name: "pay", Arguments: `{"id":"W1","account":"card_1"}`})
+	assert.Contains(t, report, `let pay also claim plan.Writes("gift_2")`)
+}
+
+func TestAProposalNamesTheWriterOfAnUnclaimedTable(t *testing.T) {
+	declarations := []declaration{
+		{"list_reorders", "", func(arguments) plan.Call { return plan.ReadsTree("reorders") }},
+		{"take", "id", func(in arguments) plan.Call { return plan.Writes("stock/" + in.ID) }},
+	}
+	run := func(rows row, name string, in arguments) (string, error) {
+		if name == "list_reorders" {
+			return rows["reorders/paper"], nil
+		}
+		if in.ID != "paper" {
+			return "", errNotFound
+		}
+		rows["stock/paper"], rows["reorders/paper"] = "0", "50"
+		return "done", nil
+	}
+	report := reportOnRows(t, row{"stock/paper": "6"}, declarations, run,
+		tool.Call{Name: "list_reorders"}, tool.Call{Name: "take", Arguments: `{"id":"paper"}`})
+	assert.Contains(t, report, `let take also claim plan.WritesTree("reorders")`)
+}
+
+func TestTheLogCountsChangedRecordsAndCallsNoNeededClaimTooWide(t *testing.T) {
+	k := newKit(t, mistake{}, "list_tickets", "get_owner", "create_ticket", "set_status", "rename_user", "charge", "set_price")
+	k.world.HintWideClaims = true
+	log := &logger{TB: t}
+	k.check(log)
+	assert.Contains(t, log.text, "tooltest: rename_user changed 4 records in users\n")
+	assert.Contains(t, log.text, "tooltest: set_price changed 3 records in plans: if it treats")
+	assert.NotContains(t, log.text, "Hint:")
+}
