@@ -27,10 +27,14 @@
 // Only the last one allows structured results that are not objects. An older client gets such a
 // result as {"result": value}, and the tool without its output schema.
 //
-// A client can be asked for its roots only after initialize, which 2026-07-28 does not have. So a
-// client with roots is made to fall back to initialize, unless all servers are connected on
-// 2026-07-28. A server is connected on it only if it refuses initialize or has no sessions. If the
-// client stays on 2026-07-28, a call fails in which a server asks for roots.
+// A server is connected on 2026-07-28 only if it refuses initialize or has no sessions. Any other
+// one can ask for roots at any time, which a client can answer only after initialize. With such a
+// server, a client with roots is made to fall back to initialize. If it is pinned to 2026-07-28, it
+// cannot connect. If it skips server/discover, that server gets no roots, and there is a warning.
+//
+// A client on 2026-07-28 is asked for its roots by the answer input_required. The first call in
+// which a server asks for them therefore begins again. From then on, each call asks before it runs,
+// and calls run in the order of the client's repeats. A program that can write always asks first.
 //
 // # Which calls wait
 //

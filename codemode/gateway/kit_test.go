@@ -125,6 +125,16 @@ func newSite(t *testing.T) *site {
 
 // raw connects a client that speaks the protocol itself, and returns its connection.
 func (s *site) raw() *raw {
+	r := s.dial()
+	r.send(`{"jsonrpc":"2.0","id":"hello","method":"initialize","params":{` +
+		`"protocolVersion":"2025-06-18","capabilities":{},"clientInfo":{"name":"raw","version":"1"}}}`)
+	r.receive()
+	r.send(`{"jsonrpc":"2.0","method":"notifications/initialized"}`)
+	return r
+}
+
+// dial is like raw, but sends nothing.
+func (s *site) dial() *raw {
 	here, there := net.Pipe()
 	r := &raw{s.t, here, bufio.NewReader(here), make(chan error, 1)}
 	go func() {
@@ -135,10 +145,6 @@ func (s *site) raw() *raw {
 		here.Close()
 		<-r.ended
 	})
-	r.send(`{"jsonrpc":"2.0","id":"hello","method":"initialize","params":{` +
-		`"protocolVersion":"2025-06-18","capabilities":{},"clientInfo":{"name":"raw","version":"1"}}}`)
-	r.receive()
-	r.send(`{"jsonrpc":"2.0","method":"notifications/initialized"}`)
 	return r
 }
 

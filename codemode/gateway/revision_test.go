@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
@@ -14,22 +15,28 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/tool/mcp"
+	"github.com/keywave-go/keywave/tool/rules"
 )
 
 const newMeta = `"_meta":{"io.modelcontextprotocol/protocolVersion":"2026-07-28",` +
 	`"io.modelcontextprotocol/clientCapabilities":{}}`
 
 // useNewServer replaces the servers by one on 2026-07-28. Its tool ids returns an array, and its
-// tool where asks for roots.
-func (s *site) useNewServer() {
+// tool where asks for roots. It returns the count of the calls of ids.
+func (s *site) useNewServer() *atomic.Int64 {
+	calls := new(atomic.Int64)
 	server := sdk.NewServer(&sdk.Implementation{Name: "web"}, nil)
 	object, array := json.RawMessage(`{"type":"object"}`), json.RawMessage(`{"type":"array"}`)
 	server.AddTool(&sdk.Tool{Name: "ids", InputSchema: object, OutputSchema: array},
 		func(context.Context, *sdk.CallToolRequest) (*sdk.CallToolResult, error) {
+			calls.Add(1)
 			return &sdk.CallToolResult{StructuredContent: []int{1, 2}}, nil
 		})
 	server.AddTool(&sdk.Tool{Name: "where", InputSchema: object, OutputSchema: object},
-		func(context.Context, *sdk.CallToolRequest) (*sdk.CallToolResult, error) {
+		func(_ context.Context, r *sdk.CallToolRequest) (*sdk.CallToolResult, error) {
+			if roots, ok := r.Params.InputResponses["roots"].(*sdk.ListRootsResult); ok {
+				return &sdk.CallToolResult{StructuredContent: roots}, nil
+			}
 			questions := sdk.InputRequestMap{"roots": new(sdk.ListRootsParams)}
 			return &sdk.CallToolResult{InputRequests: questions}, nil
 		})
@@ -38,6 +45,7 @@ func (s *site) useNewServer() {
 	web := httptest.NewServer(handler)
 	s.t.Cleanup(web.Close)
 	s.config.Servers = []mcp.Server{{Name: "web", URL: web.URL}}
+	return calls
 }
 
 func TestEachRevisionGetsResultsThatItCanRead(t *testing.T) {
@@ -65,16 +73,77 @@ func TestEachRevisionGetsResultsThatItCanRead(t *testing.T) {
 }
 
 // TestRootsReachTheServers has the client that must fall back, because of an older server.
-func TestAClientWithRootsNeedsNoInitializeForNewServers(t *testing.T) {
-	s := newSite(t)
-	s.useNewServer()
-	client := sdk.NewClient(&sdk.Implementation{Name: "editor"}, nil)
-	client.AddRoots(&sdk.Root{URI: "file:///a"})
-	c := s.connectClient(client)
-	assert.Equal(t, "2026-07-28", c.InitializeResult().ProtocolVersion)
+func TestRootsReachNewServersWithoutInitialize(t *testing.T) {
+	const program = `await tools.web__ids({}); return tools.web__where({})`
+	for name, tt := range map[string]struct {
+		tool  string
+		allow []string
+		rules rules.Rules
+	}{
+		"a call":                {tool: "web__where"},
+		"a program that reads":  {tool: "run_code", rules: rules.Rules{"*": {Reads: []rules.Use{{Key: "k"}}}}},
+		"a program that writes": {tool: "run_code", allow: []string{"web__ids", "web__where"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t)
+			calls := s.useNewServer()
+			s.config.Allow, s.config.Servers[0].Rules = tt.allow, tt.rules
+			client := sdk.NewClient(&sdk.Implementation{Name: "editor"}, nil)
+			c := s.connectClient(client)
+			assert.Equal(t, "2026-07-28", c.InitializeResult().ProtocolVersion)
 
-	result, err := c.CallTool(t.Context(), &sdk.CallToolParams{Name: "web__ids"})
-	require.NoError(t, err)
-	assert.False(t, result.IsError)
-	assert.Contains(t, s.call(c, "web__where", nil), "ask the client for its roots")
+			for _, uri := range []string{"file:///first", "file:///later"} {
+				client.AddRoots(&sdk.Root{URI: uri})
+				arguments := map[string]string{"description": "where", "code": program}
+				result, err := c.CallTool(t.Context(), &sdk.CallToolParams{Name: tt.tool, Arguments: arguments})
+				require.NoError(t, err)
+				encoded, err := json.Marshal(result)
+				require.NoError(t, err)
+				assert.Contains(t, string(encoded), uri)
+			}
+			if tt.allow != nil {
+				assert.EqualValues(t, 2, calls.Load(), "each program has run once")
+			}
+		})
+	}
+}
+
+// callWithRoots is the first request of the official TypeScript client, which sends server/discover
+// to another process.
+const callWithRoots = `{"jsonrpc":"2.0","id":%d,"method":"tools/call","params":{"name":%q,"_meta":{` +
+	`"io.modelcontextprotocol/protocolVersion":"2026-07-28",` +
+	`"io.modelcontextprotocol/clientCapabilities":{"roots":{}}}%s}}`
+
+func TestNoCallPassesOneThatNeedsRoots(t *testing.T) {
+	const roots = `,"inputResponses":{"roots":{"roots":[{"uri":"file:///a"}]}}`
+	s := newSite(t)
+	calls := s.useNewServer()
+	c := s.dial()
+	c.send(callWithRoots, 1, "web__ids", "")
+	assert.Contains(t, c.receive(), "[1,2]", "no server has asked yet")
+
+	c.send(callWithRoots, 2, "web__where", "")
+	c.send(callWithRoots, 3, "web__ids", "")
+	for _, id := range []string{"2", "3"} {
+		line, err := c.lines.ReadString('\n')
+		require.NoError(t, err)
+		assert.Regexp(t, `"id":`+id+`,.*"roots/list"`, line)
+	}
+	assert.EqualValues(t, 1, calls.Load())
+
+	c.send(callWithRoots, 4, "web__where", roots)
+	c.send(callWithRoots, 5, "web__ids", roots)
+	assert.Contains(t, c.receive(), "file:///a")
+	assert.Contains(t, c.receive(), "[1,2]")
+}
+
+func TestAnOlderServerLosesItsRootsOnlyWithAWarning(t *testing.T) {
+	s := newSite(t)
+	warnings := make(chan string, 2)
+	s.config.Warn = func(problem string) { warnings <- problem }
+	c := s.dial()
+	c.send(callWithRoots, 1, "notes__add", `,"arguments":{"file":"a"}`)
+	assert.Contains(t, c.receive(), "added")
+	require.Len(t, warnings, 1)
+	assert.Contains(t, <-warnings, `server "notes" gets the client's roots only after initialize`)
 }

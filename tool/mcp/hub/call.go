@@ -45,14 +45,22 @@ func (s *session) run(ctx context.Context, r *sdk.CallToolRequest) (sdk.Result, 
 		return nil, err
 	}
 	open.stopWaiting()
-	if s.direct.Lookup(r.Params.Name) != nil {
+	if c.revision >= sessionless && hasRoots(r.ClientCapabilities()) {
+		return c.dispatchWithRoots(ctx, ticket)
+	}
+	return c.dispatch(ctx, ticket)
+}
+
+// dispatch passes the call to its server, or runs its program.
+func (c *call) dispatch(ctx context.Context, ticket *order.Ticket) (sdk.Result, error) {
+	if c.direct.Lookup(c.params.Name) != nil {
 		return c.forward(order.OnSent(ctx, ticket.Sent))
 	}
 	ticket.Sent()
 	if c.isProgram() {
-		return c.runIn(ctx, s.programs)
+		return c.runIn(ctx, c.programs)
 	}
-	return c.runIn(ctx, s.direct) // tells the model which tools there are
+	return c.runIn(ctx, c.direct) // tells the model which tools there are
 }
 
 func (c *call) isProgram() bool { return c.programs != nil && c.params.Name == programTool }

@@ -4,6 +4,7 @@ package hub
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -12,43 +13,47 @@ import (
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"github.com/keywave-go/keywave/tool/mcp"
+	"github.com/keywave-go/keywave/tool/mcp/internal/order"
 )
 
 func hasRoots(c *sdk.ClientCapabilities) bool { return c != nil && c.RootsV2 != nil }
 
-// checkDiscover decides whether a client with roots can go on without initialize. Only after
-// initialize can it be asked for them at any time, as the servers of older revisions expect. Those
-// would work without the limits that roots set, so the client gets their answer to server/discover,
-// after which it falls back to initialize.
+// checkDiscover makes a client with roots fall back to initialize if a server needs that. A client
+// that cannot fall back sends the same request, so no exception can be made for it.
 func (s *session) checkDiscover() error {
+	problem := s.whyInitialize()
+	if problem == "" {
+		s.roots.allow() // a question outside of a call now fails at once
+		return nil
+	}
+	if s.Inform != nil {
+		s.Inform(problem) // clients do not show why server/discover has failed
+	}
+	return &jsonrpc.Error{Code: jsonrpc.CodeMethodNotFound, Message: problem}
+}
+
+// whyInitialize names a server that may ask for roots outside of a call, or returns "". Only after
+// initialize can the client be asked at any time.
+func (s *session) whyInitialize() string {
+	const format = "server %q gets the client's roots only after initialize: " +
+		"if the client cannot fall back to that, %s"
 	for _, server := range s.Servers {
 		info := s.upstream.Info(server.Name)
 		if info == nil || info.ProtocolVersion < sessionless {
-			return s.needsInitialize(server.Name)
+			return fmt.Sprintf(format, server.Name, useRelay)
 		}
 	}
-	s.roots.allow() // a call in which a server asks for them now fails at once
-	return nil
-}
-
-// needsInitialize also informs the user, because clients do not show why server/discover has failed.
-func (s *session) needsInitialize(server string) error {
-	const format = "server %q gets the client's roots only after initialize: " +
-		"if the client cannot fall back to that, %s"
-	message := fmt.Sprintf(format, server, useRelay)
-	if s.Inform != nil {
-		s.Inform(message)
-	}
-	return &jsonrpc.Error{Code: jsonrpc.CodeMethodNotFound, Message: message}
+	return ""
 }
 
 // A rootSource asks the client for its roots whenever a server asks.
 type rootSource struct {
-	client      *sdk.ServerSession
-	initialized context.Context // is done when the client may be asked
+	client      *sdk.ServerSession // nil if it cannot send initialize any more
+	initialized context.Context    // is done when the client may be asked
 	allow       context.CancelFunc
 	unsettled   atomic.Int64              // how many servers may not have applied their answer yet
 	due         atomic.Pointer[time.Time] // until when servers are expected to ask; nil: they are not
+	wanted      atomic.Bool               // a server has asked a client without a session
 }
 
 const (
@@ -58,16 +63,7 @@ const (
 
 // list implements [mcp.Server.Roots].
 func (r *rootSource) list(ctx context.Context) (roots []mcp.Root, err error) {
-	r.unsettled.Add(1)
-	defer time.AfterFunc(settleTime, func() { r.unsettled.Add(-1) })
-	ctx, cancel := context.WithTimeout(ctx, readyTime+answerTime)
-	defer cancel()
-	select {
-	case <-r.initialized.Done():
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-	result, err := r.client.ListRoots(ctx, nil)
+	result, err := r.ask(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("ask the client for its roots: %w", err)
 	}
@@ -77,6 +73,25 @@ func (r *rootSource) list(ctx context.Context) (roots []mcp.Root, err error) {
 		}
 	}
 	return roots, nil
+}
+
+func (r *rootSource) ask(ctx context.Context) (*sdk.ListRootsResult, error) {
+	if inCall, ok := ctx.Value(callRootsKey{}).(*callRoots); ok {
+		return inCall.get()
+	}
+	if r.client == nil {
+		return new(sdk.ListRootsResult), nil // start has warned of it
+	}
+	r.unsettled.Add(1)
+	defer time.AfterFunc(settleTime, func() { r.unsettled.Add(-1) })
+	ctx, cancel := context.WithTimeout(ctx, readyTime+answerTime)
+	defer cancel()
+	select {
+	case <-r.initialized.Done():
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	return r.client.ListRoots(ctx, nil)
 }
 
 // expect says that servers are about to ask.
@@ -90,4 +105,42 @@ func (r *rootSource) wait(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// callRoots are the roots that a client without a session has sent with a call.
+type callRoots struct {
+	given  *sdk.ListRootsResult // nil if it has not been asked
+	missed atomic.Bool          // a server has asked in vain, so its call is not complete
+}
+
+type callRootsKey struct{}
+
+func (r *callRoots) get() (*sdk.ListRootsResult, error) {
+	if r.given == nil {
+		r.missed.Store(true)
+		return nil, errors.New("the call must be repeated with them")
+	}
+	return r.given, nil
+}
+
+// dispatchWithRoots runs the call of a client that can be asked for its roots only by the answer
+// input_required, after which it repeats the call.
+//
+// The client is not asked until a server has. From then on each call asks: roots change without
+// notice, and a call that did not ask would pass the repeat of an earlier one.
+func (c *call) dispatchWithRoots(ctx context.Context, ticket *order.Ticket) (sdk.Result, error) {
+	const key = "roots"
+	question := &sdk.CallToolResult{InputRequests: sdk.InputRequestMap{key: new(sdk.ListRootsParams)}}
+	roots := new(callRoots)
+	roots.given, _ = c.params.InputResponses[key].(*sdk.ListRootsResult)
+	mustNotRunTwice := c.isProgram() && len(c.Allow) > 0
+	if roots.given == nil && (c.roots.wanted.Load() || mustNotRunTwice) {
+		return question, nil
+	}
+	result, err := c.dispatch(context.WithValue(ctx, callRootsKey{}, roots), ticket)
+	if roots.missed.Load() {
+		c.roots.wanted.Store(true)
+		return question, nil
+	}
+	return result, err
 }

@@ -80,15 +80,13 @@ func (s *session) start(method string, r sdk.Request) {
 	canInitialize := method == "initialize" || method == "server/discover"
 	if canInitialize && hasRoots(s.capabilities) {
 		s.roots.client = r.GetSession().(*sdk.ServerSession)
-	} else if hasRoots(s.capabilities) {
-		s.warn("no server gets the client's roots, because it has not sent initialize: if one needs them, " + useRelay)
 	}
 	for i := range s.Servers {
 		server := &s.Servers[i]
 		server.CancelWait = cmp.Or(server.CancelWait, mcp.DefaultCancelWait)
 		server.Scope = cmp.Or(server.Scope, mcp.ScopeMachine)
 		server.Log = cmp.Or(server.Log, slog.Default())
-		if s.roots.client != nil && server.Roots == nil {
+		if hasRoots(s.capabilities) && server.Roots == nil {
 			server.Roots = s.roots.list
 		}
 	}
@@ -101,6 +99,9 @@ func (s *session) start(method string, r sdk.Request) {
 	if err := s.ready(ctx); err != nil && s.ctx.Err() == nil {
 		s.warn(err.Error())
 		s.instructions += "\nSome tools are missing: " + err.Error() // many clients hide standard error
+	}
+	if problem := s.whyInitialize(); problem != "" && hasRoots(s.capabilities) && !canInitialize {
+		s.warn(problem)
 	}
 	s.instructions = strings.TrimSpace(s.instructions + "\n\n" + s.upstream.Instructions())
 	if s.Inform != nil {
