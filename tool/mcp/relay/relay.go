@@ -88,9 +88,11 @@ func (r *relay) run(parent context.Context, in io.Reader, out io.Writer) (err er
 	r.awaitRemoteChanges(parent)
 	cause, exit := context.Cause(ctx), r.server.End()
 	// Each of the remaining steps can wait for a client that does not read.
-	defer context.AfterFunc(parent, func() {
+	dropClientSoon := func() {
 		time.AfterFunc(lastWait, func() { dropClient(errUnread) })
-	})()
+	}
+	keepClient := context.AfterFunc(parent, dropClientSoon)
+	defer keepClient()
 	reader.Wait()
 	if errors.Is(cause, io.EOF) {
 		cause = exit
