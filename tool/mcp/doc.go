@@ -54,7 +54,7 @@
 // file of Gemini CLI, such as one in a folder .gemini.
 //
 // In an envFile, a quoted value that begins like C:\a, .\a or \\host keeps all its backslashes. In
-// other double quotes, \n, \r, \\, \$ and quotes are escapes, and other backslashes stay.
+// other double quotes, \n, \r\n, \\, \$ and quotes are escapes, and other backslashes stay.
 //
 // # Servers that fail
 //

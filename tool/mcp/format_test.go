@@ -178,6 +178,8 @@ func TestEnvFileKeepsBackslashes(t *testing.T) {
 		`"C:\\new\\repo"`:         `C:\new\repo`,
 		`"\\\\nas\\root"`:         `\\nas\root`,
 		`"data\files"`:            `data\files`,
+		`"~\repos"`:               `~\repos`,
+		`"--in='C:\a' \"b\" c"`:   `--in='C:\a' "b" c`,
 		`"one\r\ntwo"`:            "one\r\ntwo",
 		`"say \"\d+\" for \$5"`:   `say "\d+" for $5`,
 	} {

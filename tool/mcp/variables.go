@@ -128,13 +128,13 @@ const (
 
 var (
 	// quotedWindowsPath matches a quoted value that begins like C:\a, .\a or \\host.
-	quotedWindowsPath = regexp.MustCompile(`=[ \t]*["']([A-Za-z]:|\.\.?|\\)\\[^\\].*`)
+	quotedWindowsPath = regexp.MustCompile(`(?m)^[^=\n]*=[ \t]*["']([A-Za-z]:|\.\.?|\\)\\[^\\].*`)
 
 	lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 	// The first match counts, so only a backslash that begins no escape is hidden.
 	hideLiterals = strings.NewReplacer(
-		`\\`, `\\`, `\n`, `\n`, `\r`, `\r`, `\"`, `\"`, `\'`, `\'`, `\$`, `\`+literalDollar,
+		`\\`, `\\`, `\n`, `\n`, `\r\n`, `\r\n`, `\"`, `\"`, `\'`, `\'`, `\$`, `\`+literalDollar,
 		`\`, literalBackslash, "$", literalDollar,
 	)
 	restoreLiterals = strings.NewReplacer(literalBackslash, `\`, literalDollar, "$")
