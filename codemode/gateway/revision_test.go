@@ -147,3 +147,16 @@ func TestAnOlderServerLosesItsRootsOnlyWithAWarning(t *testing.T) {
 	require.Len(t, warnings, 1)
 	assert.Contains(t, <-warnings, `server "notes" gets the client's roots only after initialize`)
 }
+
+func TestTheRevisionIsNotThatWhichInitializeAsksFor(t *testing.T) {
+	s := newSite(t)
+	s.useNewServer()
+	c := s.dial()
+	c.send(`{"jsonrpc":"2.0","id":0,"method":"initialize","params":{` +
+		`"protocolVersion":"2026-07-28","capabilities":{},"clientInfo":{"name":"raw","version":"1"}}}`)
+	require.Contains(t, c.receive(), `"protocolVersion":"2025-11-25"`)
+	c.send(`{"jsonrpc":"2.0","id":1,"method":"tools/list"}`)
+	assert.NotContains(t, c.receive(), `"array"`)
+	c.send(`{"jsonrpc":"2.0","id":2,"method":"tools/call","params":{"name":"web__ids"}}`)
+	assert.Contains(t, c.receive(), `"structuredContent":{"result":[1,2]}`)
+}

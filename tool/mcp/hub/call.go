@@ -19,7 +19,6 @@ import (
 type call struct {
 	*session
 	params   *sdk.CallToolParamsRaw
-	revision string // of the protocol, as the client uses it
 	caller   exec.Caller
 	progress progress
 }
@@ -32,10 +31,7 @@ func (s *session) run(ctx context.Context, r *sdk.CallToolRequest) (sdk.Result, 
 	s.roots.wait(ctx)
 	open := s.conn.find(r)
 	ticket := open.ticket // the connection leaves it, with the response
-	c := &call{
-		session: s, params: r.Params, revision: r.ProtocolVersion(),
-		caller: exec.Caller{Lane: clientName(r.Session), Call: ticket.Index()},
-	}
+	c := &call{session: s, params: r.Params, caller: exec.Caller{Lane: clientName(r.Session), Call: ticket.Index()}}
 	c.progress.start(ctx, r, c.isProgram())
 	defer c.progress.end()
 	// A client that does not read its results must not hold up other calls.
@@ -45,7 +41,7 @@ func (s *session) run(ctx context.Context, r *sdk.CallToolRequest) (sdk.Result, 
 		return nil, err
 	}
 	open.stopWaiting()
-	if c.revision >= sessionless && hasRoots(r.ClientCapabilities()) {
+	if isSessionless(r.Params.Meta) && hasRoots(r.ClientCapabilities()) {
 		return c.dispatchWithRoots(ctx, ticket)
 	}
 	return c.dispatch(ctx, ticket)
@@ -92,7 +88,7 @@ func (c *call) forward(ctx context.Context) (sdk.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.revision < sessionless {
+	if !isSessionless(c.params.Meta) {
 		result.wrapStructuredContent()
 	}
 	return result, nil

@@ -14,6 +14,13 @@ import (
 // while the client does not, so such schemas and results are converted.
 const sessionless = "2026-07-28"
 
+// isSessionless reports whether a request names such a revision in its metadata. The SDK's
+// ProtocolVersion would fall back to what initialize has asked for, which need not be what it got.
+func isSessionless(meta sdk.Meta) bool {
+	revision, _ := meta[sdk.MetaKeyProtocolVersion].(string)
+	return revision >= sessionless
+}
+
 // dropOtherOutputSchemas removes each output schema that is not that of an object. An older client
 // would reject the whole list because of one.
 func dropOtherOutputSchemas(tools []*sdk.Tool) {

@@ -162,7 +162,7 @@ func (s *session) handle(next sdk.MethodHandler) sdk.MethodHandler {
 		case *sdk.ListToolsResult:
 			request := r.(*sdk.ListToolsRequest)
 			result.Tools = s.list(clientName(request.Session))
-			if request.ProtocolVersion() < sessionless {
+			if request.Params == nil || !isSessionless(request.Params.Meta) {
 				dropOtherOutputSchemas(result.Tools)
 			}
 		}
