@@ -126,8 +126,8 @@ func (h *holder) reportBlocks(done <-chan struct{}, report func(Wait)) {
 	}
 }
 
-// awaitPermits waits for the permits, after [permit.Call.Take] has failed. The call may have to give up
-// its lease meanwhile, and then needs a new one.
+// awaitPermits waits for the permits, after [permit.Call.Take] has failed. The call may have to
+// give up its lease meanwhile, and then needs a new one.
 func (h *holder) awaitPermits(ctx context.Context) error {
 	var releaseClaims func()
 	if h.holdsClaims() {

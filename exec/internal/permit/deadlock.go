@@ -66,7 +66,7 @@ func (c *claims) canGiveUp() bool { return c.release != nil && !c.givenUp }
 func (c *claims) giveUp() {
 	c.decide.Do(func() {
 		defer func() {
-			// A search that has seen the claims must still see this remedy, or it would use a worse one.
+			// A search that has seen the claims must still see this remedy, or it would lend.
 			graph.mu.Lock()
 			defer graph.mu.Unlock()
 			c.givenUp = true
