@@ -2,13 +2,13 @@ package shell
 
 import (
 	"bytes"
+	"slices"
 	"strconv"
 	"unicode/utf8"
 )
 
 // A terminal keeps what a person would see of an output. It drops escape sequences, and text that
-// later text replaces, as in a progress bar. Unlike on a real terminal, new text replaces the whole
-// rest of its row, because leftovers of the old text would read as a part of it.
+// later text replaces, as in a progress bar.
 type terminal struct {
 	scrolled ends     // the text above the rows
 	rows     [][]byte // that the cursor can reach; there is at least one
@@ -60,13 +60,26 @@ func plainPrefix(p []byte) int {
 }
 
 func (t *terminal) print(text []byte) {
-	t.rows[t.row] = append(t.rows[t.row][:t.column], text...)
+	row := t.rows[t.row]
+	end := t.column + covered(row[t.column:], text)
+	t.rows[t.row] = slices.Replace(row, t.column, end, text...)
 	t.column += len(text)
-	if t.column > maxRow {
+	if len(t.rows[t.row]) > maxRow {
 		t.scroll(t.row)
 		t.scrolled.Write(t.rows[0])
 		t.rows[0], t.column = t.rows[0][:0], 0
 	}
+}
+
+// covered returns how many bytes at the start of old are overwritten by text, character by character.
+func covered(old, text []byte) (n int) {
+	for i := 0; i < len(text) && n < len(old); i++ {
+		if utf8.RuneStart(text[i]) {
+			_, size := utf8.DecodeRune(old[n:])
+			n += size
+		}
+	}
+	return n
 }
 
 func (t *terminal) newLine() {
@@ -91,6 +104,15 @@ func (t *terminal) scroll(n int) {
 func (t *terminal) moveToRow(row int) {
 	t.row = max(0, min(row, len(t.rows)-1))
 	t.column = 0
+}
+
+// moveDown goes at most to the first empty row below the text, so that it cannot fill the output.
+func (t *terminal) moveDown(rows int) {
+	passesLast := t.row+rows >= len(t.rows)
+	t.moveToRow(t.row + rows)
+	if passesLast && len(t.rows[t.row]) > 0 {
+		t.newLine()
+	}
 }
 
 func (t *terminal) moveLeft(characters int) {
@@ -134,7 +156,7 @@ func (t *terminal) control(command byte, parameter string) {
 	case command == 'A', command == 'F':
 		t.moveToRow(t.row - steps)
 	case command == 'B', command == 'E':
-		t.moveToRow(t.row + steps)
+		t.moveDown(steps)
 	case command == 'D':
 		t.moveLeft(steps)
 	case command == 'G' && n <= 1:

@@ -12,7 +12,10 @@ import (
 
 func TestWhatATerminalShows(t *testing.T) {
 	for name, tt := range map[string]struct{ output, shown string }{
-		"a progress line":    {"a\n 10%\r100%\rok\n", "a\nok\n"},
+		"a progress line":    {"a\n 10%\r100%\rok  \n", "a\nok  \n"},
+		"a status in front":  {"[....] disk full\r[FAIL]\n", "[FAIL] disk full\n"},
+		"a mark in front":    {"⠋ build\r+\r✔\n", "✔ build\n"},
+		"below the last row": {"error\x1b[Enext\x1b[99B\x1b[99Bend", "error\nnext\nend"},
 		"its last state":     {"10%\r20%\r\nb\r\n30%\r", "20%\nb\n30%"},
 		"a spinner":          {"wait ⠋\b⠙\b \bdone", "wait done"},
 		"backspaces alone":   {"\b\b99%\b\b\b\n", "99%\n"},
@@ -38,7 +41,7 @@ func TestWhatATerminalShows(t *testing.T) {
 
 func TestAnyOutputLeavesTheTerminalSmallAndWorking(t *testing.T) {
 	pieces := []string{
-		"a", "界", "\xff", "\n", "\r", "\b", "\x1b", "\x1b]", "\x1b[", "\x1b[J", "\x1b[K", "\x1b[2K",
+		"a", "界", "\xff", "\x80", "\n", "\r", "\b", "\x1b", "\x1b]", "\x1b[", "\x1b[J", "\x1b[K", "\x1b[2K",
 		"\x1b[A", "\x1b[999A", "\x1b[-1A", "\x1b[99999999999999999999B", "\x1b[9C", "\x1b[9D",
 		strings.Repeat("\n", maxRows), strings.Repeat("x", maxRow),
 	}
