@@ -169,6 +169,19 @@ func TestWarningsAboutAServerAreShownOnce(t *testing.T) {
 	assert.Regexp(t, `^warning: MCP: ".*does not end.*" server=mail tools=1\n$`, out.String())
 }
 
+func TestAServerThatIsDownIsReportedOnce(t *testing.T) {
+	config := t.TempDir() + "/mcp.json"
+	require.NoError(t, os.WriteFile(config, []byte(`{"mcpServers": {"mail": {"command": "./missing"}}}`), 0o600))
+	h := hostWithFiles(t, Flags{MCP: config, Dir: "."})
+	h.flags.BaseURL = "http://unused/v1"
+	var out strings.Builder
+	h.Screen = screen.New(screen.Output{Writer: &out, Width: 80}, false)
+	h.warnings.screen = h.Screen
+	require.NoError(t, h.start(t.Context()))
+	h.Close()
+	assert.Equal(t, 1, strings.Count(out.String(), "mail"), out.String())
+}
+
 func TestAMoveAcrossTheBoundarySkipsOnlyWhatDependsOnIt(t *testing.T) {
 	for _, move := range []string{`{"from":"a","to":"../x"}`, `{"from":"../x","to":"a"}`} {
 		_, asked := runApproving(t, hostWithFiles(t, Flags{}),

@@ -8,11 +8,11 @@ import (
 	"github.com/keywave-go/keywave/harness/internal/screen"
 )
 
-// serverWarnings shows the warnings about MCP servers. Each is shown once, because a server that is
-// down fails again at each attempt.
+// serverWarnings shows the warnings about MCP servers. Each is shown once, because each new
+// connection repeats them.
 type serverWarnings struct {
 	screen   *screen.Screen
-	shown    sync.Map // lines without their error, whose text can vary
+	shown    sync.Map // of lines
 	printing sync.WaitGroup
 }
 
@@ -28,12 +28,14 @@ func (w *serverWarnings) logger() *slog.Logger {
 
 // Write takes one line of the logger.
 func (w *serverWarnings) Write(p []byte) (int, error) {
-	line := strings.TrimSpace(string(p))
-	subject, _, _ := strings.Cut(line, " error=")
-	_, repeated := w.shown.LoadOrStore(subject, true)
+	line := strings.TrimPrefix(strings.TrimSpace(string(p)), "msg=")
+	if strings.HasPrefix(line, `"no connection"`) {
+		return len(p), nil // the note at the start says why, and so does each call that fails
+	}
+	_, repeated := w.shown.LoadOrStore(line, true)
 	if !repeated {
 		// A note waits while a prompt is open, which must not keep the server from connecting again.
-		w.printing.Go(func() { w.screen.Note("warning: MCP: " + strings.TrimPrefix(line, "msg=")) })
+		w.printing.Go(func() { w.screen.Note("warning: MCP: " + line) })
 	}
 	return len(p), nil
 }
