@@ -20,7 +20,8 @@
 //
 // If a terminal would hide more than 1 KiB of the output, such as colours and the earlier states of
 // a progress bar, the model gets only what a terminal would show, and a note that says so. The value
-// has the same text only if the output is longer than 32 KiB.
+// has the same text only if the output is longer than 32 KiB. As on a terminal, lines that end with
+// CR alone overwrite each other, so the model needs cat -v or the read tool for such a file.
 //
 // Linux takes commands of less than 128 KiB, and macOS of 1 MiB with the environment.
 //
