@@ -2,6 +2,7 @@ package rules_test
 
 import (
 	"encoding/json"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -78,4 +79,29 @@ func TestAVeryLongNumericIDClaimsWhatTheDocSays(t *testing.T) {
 	assert.Error(t, err)
 	assert.True(t, class.Exclusive())
 	assert.Equal(t, plan.WritesTree("task"), example.Widest("update_task"))
+}
+
+func TestTheMCPManualsRulesForTasksKeepReadsAndWritesApart(t *testing.T) {
+	page, err := os.ReadFile("../../harness/cmd/keywave/MCP.md")
+	require.NoError(t, err)
+	blocks := regexp.MustCompile("(?s)```jsonc\n(.*?)```").FindAllStringSubmatch(string(page), 2)
+	require.Len(t, blocks, 2)
+	declared := parse(t, blocks[0][1])
+	call := func(tool, id string) plan.Call {
+		class, err := declared.Classify(tool, nil)(json.RawMessage(`{"id": ` + id + `}`))
+		require.NoError(t, err)
+		return class
+	}
+	assertReadsWait := func() {
+		assert.False(t, plan.Conflict(call("get_task", "1"), call("list_tasks", "1")))
+		for _, other := range []string{"get_task", "list_tasks", "delete_task", "update_task"} {
+			assert.True(t, plan.Conflict(call("update_task", "1"), call(other, "1")), other)
+		}
+	}
+	assertReadsWait()
+	assert.True(t, plan.Conflict(call("update_task", "1"), call("update_task", "2")))
+
+	maps.Copy(declared, parse(t, blocks[1][1])) // the narrower rule
+	assertReadsWait()
+	assert.False(t, plan.Conflict(call("update_task", "1"), call("update_task", "2")))
 }
