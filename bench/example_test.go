@@ -41,10 +41,12 @@ func ExampleCompare() {
 			// If you know how long your tools take, say so here.
 			message = append(message, bench.TimedCall{Class: class, Takes: time.Second})
 		}
-		messages = append(messages, message)
+		if len(message) > 0 {
+			messages = append(messages, message)
+		}
 	}
 	if len(messages) == 0 {
-		log.Fatal("the file has no responses")
+		log.Fatal("the file has no tool calls")
 	}
 
 	row := func(name string, admission func() plan.Admission) {

@@ -4,6 +4,9 @@ import "slices"
 
 // NewKeyed returns an Admission that starts a call as soon as all earlier calls that it conflicts with have settled.
 // Use it if calls of one message differ much in how long they take.
+//
+// It can be slower than the rolling pool only if more calls are ready than the limit allows: a
+// later call that has started early can then hold the place that a long one needs.
 func NewKeyed() Admission { return new(keyed) }
 
 type keyed struct {

@@ -48,9 +48,8 @@
 // its own server, within its [mcp.Scope], and the local paths in its arguments, without the files
 // below them.
 //
-// That protects single calls, such as two edits of one file. A client that reads a file and later
-// writes all of it still overwrites what another one has done in between, also within a program.
-// The client's built-in tools do not pass through the gateway.
+// That protects only single calls, even within a program. MCP.md in harness/cmd/keywave lists what
+// it does not protect.
 //
 // A server may go on with a call after a cancel, a timeout or a lost connection. Unless the call
 // only reads, conflicting calls wait for its answer, at most 30 seconds or [mcp.Server.CancelWait].

@@ -85,6 +85,7 @@
 //
 // A domain does not get faster with more hosts: each grant and release locks one row until it is
 // on the disk. That is ample for agents. Use a domain for each workspace, since they share no row.
+// Prefer few hosts with many sessions, because every host reads what the others write to a domain.
 // Writers queue for the row with advisory locks, whose first key is 0x6b657977.
 //
 // A host has up to pool_max_conns connections for its sessions, and as many for its domains. That is a parameter of the URL. The

@@ -32,6 +32,9 @@ var admissions = []struct {
 // These are indexes of admissions, and of what compare returns.
 const serial, firstFit, waves, keyed = 0, 2, 3, 4
 
+// rivals are the admissions that are compared with the rolling pool.
+var rivals = []int{serial, firstFit, waves, keyed}
+
 // A workload is 5,000 random messages of 2 to 8 calls, each of which uses one of 4 keys.
 type workload struct {
 	writes float64 // their share of the calls
@@ -41,7 +44,7 @@ type workload struct {
 
 var usual = workload{writes: 1.0 / 3, spread: 1000, limit: exec.DefaultLimit}
 
-const admissionsRule = "|----------------------|-------------:|-------------:|-------------:|-------------:|-------------:|"
+const admissionsRule = "|----------------------|-------------:|-------------:|-------------:|-------------:|"
 
 func main() {
 	log.SetFlags(0)
@@ -65,8 +68,8 @@ func printTables(out io.Writer) {
 	printBusiness(out)
 
 	fmt.Fprint(out, "\n| random messages with |")
-	for _, a := range admissions {
-		fmt.Fprintf(out, " %12s |", a.name)
+	for _, i := range rivals {
+		fmt.Fprintf(out, " %12s |", admissions[i].name)
 	}
 	fmt.Fprintln(out, "\n"+admissionsRule)
 	for _, percent := range []float64{0, 10, 50, 100} {
@@ -95,7 +98,9 @@ func printDetails(out io.Writer, name string, all []bench.Comparison) {
 
 func printRow(out io.Writer, name string, w workload) {
 	fmt.Fprintf(out, "| %-20s |", name)
-	for _, c := range w.compare() {
+	all := w.compare()
+	for _, i := range rivals {
+		c := all[i]
 		fmt.Fprintf(out, " %12s |", fmt.Sprintf("%.3f (%d)", ratio(c.Time, c.Rolling), c.Slower))
 	}
 	fmt.Fprintln(out)

@@ -40,8 +40,6 @@ func printSummary(out io.Writer) {
 	}
 	row("a shop, several calls, simple claims", simple)
 	row("a shop, several calls, exact claims", exact)
-	row("a shop, all messages, simple claims", allSimple)
-	row("a shop, all messages, exact claims", allExact)
 	row("coding agents, several calls", coding)
 	row("5,000 random, a third of the calls write", random)
 

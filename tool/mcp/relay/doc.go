@@ -30,6 +30,7 @@
 //   - A line of the client that is no JSON-RPC message, or calls a tool without an id, gets an
 //     error. The server gets nothing.
 //   - A damaged response fails only its request, with an error that says that it has run.
+//   - A line of the server that is no message ends no call. keywave mcp quotes it on standard error.
 //   - A message that is too large counts as such a line or response.
 //   - A request is refused if it has the id of an open one, or if too many are open or wait.
 //   - The messages of a batch (a JSON array) with tool calls are sent and answered separately.
