@@ -36,13 +36,8 @@ func (s setup) isAbove(above, i int) bool {
 	return parent >= 0 && (parent == above || s.isAbove(above, parent))
 }
 
-// smallSetups returns all setups of four calls with two levels of nesting, two groups and two
-// tenants. Those with fewer calls are among them: the other calls can come last.
-func smallSetups() (all []setup) {
-	forests := [][]int{
-		{-1, -1, -1, -1}, {-1, 0, -1, -1}, {-1, 0, -1, 2}, {-1, 0, 0, -1}, {-1, 0, 1, -1},
-		{-1, 0, 0, 0}, {-1, 0, 1, 0}, {-1, 0, 1, 1},
-	}
+// setupsOf returns all setups with two groups and two tenants. A forest has the parent of each call.
+func setupsOf(forests ...[]int) (all []setup) {
 	var extend func(parents []int, calls []smallCall)
 	extend = func(parents []int, calls []smallCall) {
 		if len(calls) == len(parents) {
@@ -204,7 +199,7 @@ func (m *moment) advanceTo(phases []phase) error {
 // A calm is a state in which no call waits and none has passed its limit, so that it does not
 // matter how it has come about.
 type calm struct {
-	phases [4]phase
+	phases [5]phase
 	free   [3]int // permits, by group
 }
 
@@ -319,14 +314,35 @@ func inEveryOrder(play func(choose func(n int) int)) (orders int) {
 	return orders
 }
 
-// Lanes and gates take turns: they share the code that takes claims and permits.
+// These are all setups of four calls with two levels of nesting. Those with fewer calls are among
+// them, because the other calls can come last.
 func TestE11ALimitGivesWayOnlyInADeadlock(t *testing.T) {
-	stride := 101
+	setups := setupsOf([]int{-1, -1, -1, -1}, []int{-1, 0, -1, -1}, []int{-1, 0, -1, 2}, []int{-1, 0, 0, -1},
+		[]int{-1, 0, 1, -1}, []int{-1, 0, 0, 0}, []int{-1, 0, 1, 0}, []int{-1, 0, 1, 1})
 	if os.Getenv("KEYWAVE_EXHAUSTIVE") != "" {
-		stride = 1
+		playAll(t, setups, 1)
+	} else {
+		playAll(t, setups, 101)
 	}
-	setups, orders := smallSetups(), 0
-	for i := 0; i < len(setups) && !t.Failed(); i += stride {
+}
+
+// It takes a fifth call for a cycle that ends by itself: that call has a permit or a key, and runs.
+func TestE11ALimitHoldsInACycleThatEndsByItself(t *testing.T) {
+	playAll(t, []setup{{
+		calls: []smallCall{{parent: -1, group: 1}, {parent: 0, group: 2}, {parent: -1, group: 2}, {parent: 2, group: 1}, {parent: -1, group: 1}},
+		sizes: [3]int{1: 2, 2: 1},
+	}, {
+		calls: []smallCall{{parent: -1, group: 1}, {parent: 0, writes: true}, {parent: -1, tenant: 1, writes: true},
+			{parent: 2, tenant: 1, group: 1}, {parent: -1, writes: true}},
+		sizes: [3]int{1: 1, 2: 1},
+	}}, 1)
+}
+
+// playAll plays every n-th setup in every order. Lanes and gates take turns: they share the code
+// that takes claims and permits.
+func playAll(t *testing.T, setups []setup, n int) {
+	orders := 0
+	for i := 0; i < len(setups) && !t.Failed(); i += n {
 		synctest.Test(t, func(t *testing.T) {
 			w, firstWay := []way{atGate, inLane}[i%2], map[calm]string{}
 			orders += inEveryOrder(func(choose func(int) int) {
