@@ -65,7 +65,8 @@ func (l *Lane) runLookups(calls []*call) (lookedUp []*call) {
 const lookAhead = 64
 
 // lookUpAgain repeats the look-up of c if it must be. The driver waits for that, so it repeats those
-// of the next calls that may start at the same time.
+// of the next calls that may start at the same time. It does so once for each call: one that then
+// waits for a place would otherwise repeat its look-up after every sub-agent that ends.
 func (l *Lane) lookUpAgain(c *call) {
 	if !l.needsLookup(c) {
 		l.lookUp(c) // the job can still ask for one, for example because its tool was replaced
@@ -75,11 +76,12 @@ func (l *Lane) lookUpAgain(c *call) {
 	later := l.calls[c.Index-l.committed+1:]
 	l.calling(-1, "Admission")
 	for _, other := range later[:min(len(later), lookAhead)] {
-		if other.state != waiting || len(together) == l.limit {
+		if other.state != waiting || other.lookedUpEarly || len(together) == l.limit {
 			continue
 		}
 		_, blocked := l.admission.Blocked(other.Index)
 		if !blocked && l.needsLookup(other) {
+			other.lookedUpEarly = true
 			together = append(together, other)
 		}
 	}

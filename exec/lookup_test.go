@@ -321,3 +321,22 @@ func TestE6AnAbandonedLookupGivesUpItsClaims(t *testing.T) {
 		assert.Equal(t, 2*time.Second, time.Since(start))
 	})
 }
+
+// Each sub-agent that ends casts doubt on the look-ups of all calls that wait for a place.
+func TestE20SubAgentsDoNotMultiplyLookups(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const calls = 40
+		var lookups atomic.Int32
+		var message []work
+		for i := range calls {
+			agent := work{class: subAgent, body: takes(time.Duration(i+1) * time.Second)}
+			edit := work{body: takes(time.Minute), lookup: func(context.Context) (plan.Call, error) {
+				lookups.Add(1)
+				return plan.Writes(fmt.Sprint(i)), nil
+			}}
+			message = append(message, agent, edit)
+		}
+		require.NoError(t, errors.Join(inLane(t.Context(), message)...))
+		assert.LessOrEqual(t, int(lookups.Load()), 3*calls)
+	})
+}
