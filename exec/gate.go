@@ -32,7 +32,9 @@ import (
 //
 // Calls of different tenants can share a gate, and so can a call and its inner calls. But only Enter
 // shows whose a call is, so they still wait for a conflicting call that has yet to enter. An inner
-// call does so for no longer than [Patience].
+// call does so for no longer than [Patience]. In a domain, it waits for other running calls only as
+// the call of an inner lane does. Without one, it gets [ErrUncovered] if it conflicts with a running
+// call whose own inner calls wait for its parent.
 type Gate struct {
 	options
 	limiter *permit.Limiter

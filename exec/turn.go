@@ -49,6 +49,11 @@ func (p *Place) patienceWith(by *Place, since time.Time) (timeout <-chan time.Ti
 	switch by.state {
 	case paused:
 		return nil, fmt.Errorf("%w: call %d (%s)", ErrPaused, by.Index()+1, shorten(by.tool))
+	case inside:
+		if p.isInner() && by.scope.parent != p.scope.parent && p.wouldDeadlock(by) {
+			return nil, fmt.Errorf("%w: call %d conflicts with call %d (%s), which waits for the call that has made it",
+				ErrUncovered, p.Index()+1, by.Index()+1, shorten(by.tool))
+		}
 	case expected:
 		left := p.patienceLeft(since)
 		if left > 0 {
@@ -206,18 +211,44 @@ func (g *Gate) inTheWay(p *Place) *Place {
 
 // mayPass reports whether p need not wait for a call, although their classifications conflict.
 func (p *Place) mayPass(other *Place) bool {
+	mine, theirs := p.scope, other.scope
 	switch {
-	case other.scope == nil: // only Enter shows its tenant and its parent
+	case theirs == nil: // only Enter shows its tenant and its parent
 		return false
-	case other.scope.tenant != p.scope.tenant && other.scope.tenant != "" && p.scope.tenant != "":
-		return true // E18
-	case !p.isInner():
+	case mine.tenant != theirs.tenant && mine.tenant != "" && theirs.tenant != "":
+		return p.gate.limit > 1 || p.isInner() // E18, but a limit of 1 keeps the order of all calls
+	case mine.parent == theirs.parent || !p.isInner():
 		return false
-	case other.state.hasTurn():
-		return p.scope.isBelow(other.holder)
+	case !other.state.hasTurn():
+		return true // an inner call is part of its parent, which the other one may be waiting for
+	case mine.domain != nil && sameDomain(mine.root, theirs.root):
+		return true // the domain keeps them apart, and the other one may wait there for p's parent
 	}
-	// An inner call is part of its parent, so it comes before the calls that wait for that one.
-	return other.scope.parent != p.scope.parent
+	class := other.order.Class()
+	onlyMakesCalls := class.MakesCalls && len(class.Claims) == 0
+	return onlyMakesCalls || mine.isBelow(other.holder)
+}
+
+// wouldDeadlock reports whether a running call waits, through its own inner calls, for a call above
+// p. Neither of them could give way, because both bodies have begun.
+func (p *Place) wouldDeadlock(by *Place) bool {
+	awaited := []*Place{by}
+	for i := 0; i < len(awaited); i++ {
+		running := awaited[i].holder
+		if p.scope.isBelow(running) {
+			return true
+		}
+		for _, inner := range p.gate.places {
+			if inner.state != arrived || !inner.scope.isBelow(running) {
+				continue
+			}
+			next := p.gate.inTheWay(inner)
+			if next != nil && next.state == inside && !slices.Contains(awaited, next) {
+				awaited = append(awaited, next)
+			}
+		}
+	}
+	return false
 }
 
 // isInner reports whether the call is made, at any depth, by a running call of the same gate.

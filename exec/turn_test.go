@@ -162,3 +162,77 @@ func TestE13ACycleThroughAGateDoesNotDeadlock(t *testing.T) {
 		framework.Wait()
 	})
 }
+
+// Each of two running calls makes an undeclared call at their gate.
+func TestE17InnerCallsDoNotWaitForEachOthersParents(t *testing.T) {
+	inDomain := []exec.Option{exec.In(exec.NewDomain())}
+	subAgents, writers := []plan.Call{subAgent, subAgent}, []plan.Call{plan.Writes("a"), plan.Writes("b")}
+	for name, c := range map[string]struct {
+		parents []plan.Call
+		opts    []exec.Option
+		last    error
+	}{
+		"sub-agents":             {subAgents, nil, nil},
+		"sub-agents in a domain": {subAgents, inDomain, nil},
+		"writers":                {writers, nil, exec.ErrUncovered},
+		"writers in a domain":    {writers, inDomain, nil},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+			defer cancel()
+			g := newGate(t, c.opts...)
+			var framework sync.WaitGroup
+			for i, want := range []error{nil, c.last} {
+				parent := reserve(g, c.parents[i])
+				framework.Go(func() {
+					runAt(t, ctx, parent, func(body context.Context) error {
+						time.Sleep(time.Duration(i+1) * time.Second)
+						inner := g.Reserve("shell", nil)
+						defer inner.Leave()
+						_, err := inner.Enter(body)
+						assert.ErrorIs(t, err, want, name)
+						return nil
+					})
+				})
+			}
+			framework.Wait()
+		})
+	}
+}
+
+// The second call has its turn, and waits in the domain behind a call that waits for the first.
+func TestE13AnInnerCallDoesNotWaitForItsParentThroughTheDomain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		domain := exec.In(exec.NewDomain())
+		g := newGate(t, domain)
+		first, second := reserve(g, plan.Writes("a")), reserve(g, plan.Writes("b"))
+		var framework sync.WaitGroup
+		runAt(t, ctx, first, func(body context.Context) error {
+			for _, p := range []*exec.Place{reserve(newGate(t, domain), plan.Call{}), second} {
+				framework.Go(func() { runAt(t, ctx, p, takes(0)) })
+				synctest.Wait()
+			}
+			runAt(t, body, g.Reserve("shell", nil), takes(0))
+			return nil
+		})
+		framework.Wait()
+	})
+}
+
+func TestALimitOfOneKeepsTheOrderOfTenants(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, start := newGate(t, exec.In(exec.NewDomain()), byTenant, exec.Limit(1)), time.Now()
+		var framework sync.WaitGroup
+		for i, tenant := range []string{"A", "A", "B"} {
+			p := reserve(g, plan.Free())
+			framework.Go(func() {
+				started := runAt(t, as(t.Context(), tenant), p, takes(time.Minute))
+				assert.Equal(t, time.Duration(i)*time.Minute, started.Sub(start), "call %d", i+1)
+			})
+			synctest.Wait()
+		}
+		framework.Wait()
+	})
+}

@@ -185,8 +185,8 @@ func (g *waitGraph) remove(c *Call, w *wait) {
 	}
 }
 
-// resolve applies remedies until the call is not stuck, or none is left. That happens only with
-// claims of several domains that are nested in different orders.
+// resolve applies remedies until the call is not stuck, or none is left. None is left if the cycle
+// has only running calls, as with domains or gates that are nested in different orders.
 func (g *waitGraph) resolve(c *Call) {
 	for c.waits() {
 		then := g.applyRemedy(c)
