@@ -10,7 +10,7 @@ planted = GOGC=400 $(GO) test -vet=off -count 1 -timeout 20m -v ./tool/tooltest 
 
 declarations:        ## how often tooltest finds each planted mistake, and that right declarations pass
 	@out=$$(mktemp); trap 'rm -f "$$out"' EXIT; \
-	$(call planted,direct) >"$$out" & \
+	$(call planted,(direct|keys|rows|terse)) >"$$out" & \
 	$(call planted,(HTTP|files|memory|right)); status=$$?; \
 	wait $$! || status=1; cat "$$out"; exit $$status
 

@@ -106,14 +106,17 @@ func (c *checker[W]) followChanges(t rapid.TB, v varier, seeds []tool.Call) {
 	}
 	isNamed := setOf(named)
 	unnamed := filter(distinct(changed), func(word string) bool { return !isNamed[word] })
-	choices := func(argument, value string) []string { return v.vocabulary.anyOf(unnamed, argument, value) }
-	c.probeVariations(t, seeds, c.scaled(maxFollowUps), func(tested *tool.Tool, seeds []tool.Call) []tool.Call {
+	choices := func(argument, value string) []string {
+		return v.vocabulary.anyOf(unnamed, argument, value)
+	}
+	vary := func(tested *tool.Tool, seeds []tool.Call) []tool.Call {
 		var lists [][]tool.Call
 		for _, seed := range callsOf(tested, seeds) {
 			lists = append(lists, v.form(seed, choices).variations())
 		}
 		return distinct(interleave(lists))
-	})
+	}
+	c.probeVariations(t, seeds, c.scaled(maxFollowUps), vary)
 }
 
 func callsOf(tested *tool.Tool, calls []tool.Call) []tool.Call {

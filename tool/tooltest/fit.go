@@ -17,7 +17,7 @@ const (
 
 // A fitter looks for calls of one tool in which several arguments differ from the example and still
 // fit together, such as another order with one of its own items. It changes one argument. As long
-// as that changes the outcome, it changes one more, to the values that stand nearest to the new ones.
+// as that changes the outcome, it changes one more, to the values nearest to the new ones.
 type fitter struct {
 	run    func(tool.Call) *probe
 	known  map[tool.Call]*probe
@@ -48,7 +48,7 @@ func (f *fitter) search(forms []*form) []*probe {
 			f.start(form)
 		}
 	}
-	// Until a call has needed repair, any values seem to fit, and more successes would show nothing.
+	// Until a call has needed repair, any values seem to fit, and more successes show nothing.
 	isUseful := func(l lead) bool { return f.repaired || !l.writes() }
 	for f.budget > 0 {
 		slices.SortStableFunc(f.leads, func(a, b lead) int { return cmp.Compare(a.rank, b.rank) })

@@ -144,3 +144,11 @@ func (f *form) partner(slot int, others []int) int {
 	}
 	return slices.MaxFunc(others, func(a, b int) int { return cmp.Compare(nearness(a), nearness(b)) })
 }
+
+// form returns the form of a call with all values of the same kinds.
+func (s *source) form(call tool.Call) *form {
+	if s.forms[call] == nil {
+		s.forms[call] = s.varier.form(call, s.varier.vocabulary.sameKind)
+	}
+	return s.forms[call]
+}

@@ -33,10 +33,6 @@ type source struct {
 	// forms has other values for the arguments of calls. It is nil in a test without examples.
 	forms  map[tool.Call]*form
 	varier varier
-
-	// fuzzing lets messages take arguments from the forms. The few messages of Check would
-	// seldom find anything that way.
-	fuzzing bool
 }
 
 func (s *source) messages() *rapid.Generator[message] {
@@ -51,70 +47,19 @@ func (s *source) messages() *rapid.Generator[message] {
 		tools := rapid.SliceOfN(rapid.SampledFrom(s.tools), 1, 3).Draw(t, "tools")
 		spellings := 1 + 3*rapid.IntRange(0, 1).Draw(t, "spellings")
 		useProbed := len(s.probed) > 0 && rapid.Bool().Draw(t, "variations")
-		anchor := ""
-		if useProbed && s.fuzzing {
-			anchor = s.drawAnchor(t, known.calls)
-		}
 		calls := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) tool.Call {
 			if len(known.calls) > 0 && rapid.IntRange(0, 2).Draw(t, "known") == 2 {
 				return known.calls[0]
 			}
 			called := rapid.SampledFrom(tools).Draw(t, "tool")
 			if probed := s.probed[called.Name]; len(probed) > 0 && useProbed {
-				return s.refill(t, rapid.SampledFrom(probed).Draw(t, "variation"), anchor)
+				return rapid.SampledFrom(probed).Draw(t, "variation")
 			}
 			g := &generator{T: t, words: rapid.Permutation(known.words).Draw(t, "words"), values: s.values, spellings: spellings}
 			return g.call(called)
 		}), 2, 8).Draw(t, "calls")
 		return message{calls, known.words}
 	})
-}
-
-func (s *source) form(call tool.Call) *form {
-	if s.forms[call] == nil {
-		s.forms[call] = s.varier.form(call, s.varier.vocabulary.sameKind)
-	}
-	return s.forms[call]
-}
-
-// drawAnchor returns "", or any value of the same kind as an argument of the known call. So the
-// fuzzer can get to records that the search has not reached.
-func (s *source) drawAnchor(t *rapid.T, known []tool.Call) string {
-	if s.forms == nil || len(known) == 0 {
-		return ""
-	}
-	slots := s.form(known[0]).slots
-	if len(slots) == 0 || rapid.IntRange(0, 3).Draw(t, "other records") == 0 {
-		return ""
-	}
-	choices := rapid.SampledFrom(slots).Draw(t, "slot").choices
-	return rapid.SampledFrom(choices).Draw(t, "anchor")
-}
-
-// refill moves a call to the records around the anchor of its message, so that its arguments often
-// fit together and the calls often share something.
-func (s *source) refill(t *rapid.T, call tool.Call, anchor string) tool.Call {
-	if anchor == "" {
-		return call
-	}
-	f := s.form(call)
-	values := f.values()
-	anchors := []string{anchor}
-	for slot := range values {
-		// Zero keeps the value, which is what rapid shrinks to.
-		reach := rapid.SampledFrom([]int{0, 1, 1, 2, 2, 2, maxLikely}).Draw(t, "reach")
-		if reach == 0 {
-			continue
-		}
-		choices := f.nearest(slot, anchors...)
-		column := f.slots[slot].column
-		if len(column) > 0 && reach < maxLikely {
-			choices = filter(choices, func(choice string) bool { return column[choice] })
-		}
-		values[slot] = rapid.SampledFrom(first(reach, choices)).Draw(t, "value")
-		anchors = append(anchors, values[slot])
-	}
-	return f.call(values)
 }
 
 // A schema is a JSON Schema. What this package does not know of it can make arguments invalid. Such a call is refused, and

@@ -8,20 +8,16 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
-	"github.com/keywave-go/keywave/tool/internal/failing"
 	"github.com/keywave-go/keywave/tool/tooltest"
 )
 
@@ -190,7 +186,9 @@ func TestTheLogNamesTheToolThatHidesAMistake(t *testing.T) {
 
 var fuzzMistake = flag.Bool("planted.fuzz", false, "plant a mistake in FuzzLibrary")
 
-// FuzzLibrary has errors that give the search no lead.
+// FuzzLibrary has errors that give the search no lead. This finds a mistake that Check does not:
+//
+//	go test -run '^$' -fuzz FuzzLibrary -fuzztime 1m -fuzzminimizetime 1x -planted.fuzz
 func FuzzLibrary(f *testing.F) {
 	var planted mistake
 	if *fuzzMistake {
@@ -213,24 +211,10 @@ func TestTheSeedOfTheFuzzerIsAWholeMessage(t *testing.T) {
 	assert.True(t, finished)
 }
 
-// The fuzzer saves what it finds beside the test, so it runs in a temporary folder.
-func TestFuzzingFindsWhatCheckMisses(t *testing.T) {
-	if *seeds == 0 {
-		t.Skip("compiles and fuzzes: set -planted.seeds")
-	}
-	setFlag(t, "rapid.seed", 1)
-	assert.Empty(t, failing.Report(t, func(t testing.TB) { terse.check(t, seeded(1), hiddenWrite) }))
-
-	dir := t.TempDir()
-	binary := dir + string(os.PathSeparator) + "fuzz.exe"
-	out, err := exec.Command("go", "test", "-vet=off", "-c", "-fuzz", "FuzzLibrary", "-o", binary).CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	// A count of inputs, unlike a time, is the same on a busy machine.
-	fuzz := exec.Command(binary, "-planted.fuzz", "-test.run=^$", "-test.fuzz=FuzzLibrary", "-test.parallel=1",
-		"-test.fuzztime=10000x", "-test.fuzzminimizetime=1x", "-test.fuzzcachedir="+dir)
-	fuzz.Dir = dir
-	out, err = fuzz.CombinedOutput()
-	t.Logf("%s", out)
-	assert.Error(t, err)
-	assert.Regexp(t, hiddenWrite.advice, string(out))
+// fuzz stands in for the fuzzer with random inputs, which are the same in each run.
+func (b branch) fuzz(t testing.TB, random *rand.Rand, m mistake) {
+	setFlag(t, "rapid.checks", 3000)
+	setFlag(t, "rapid.shrinktime", 0)
+	world, tools := b.setUp(random, m)
+	rapid.Check(t, tooltest.Property(t, world, tools))
 }

@@ -108,6 +108,8 @@ func TestPlantedMistakes(t *testing.T) {
 		expect("keys/"+m.name, keyValue.check, m, *slowSeeds, *slowSeeds)
 		expect("rows/"+m.name, relational.check, m, *slowSeeds, *slowSeeds)
 	}
+	expect("terse/Check", terse.check, hiddenWrite, 1, 0)
+	expect("terse/Property", terse.fuzz, hiddenWrite, 1, 1)
 	expect("right/keys", keyValue.check, mistake{}, *slowSeeds, 0)
 	expect("right/HTTP", deskFixture(overHTTP), mistake{}, *slowSeeds, 0)
 	expect("right/files", folderFixture, mistake{}, *slowSeeds, 0)

@@ -48,8 +48,8 @@ func (p *probe) commonChange(other *probe) (change, bool) {
 	return change{}, false
 }
 
-// outcomeOf returns the places that a call changes. If there are none, it returns the answer without
-// the call's own arguments, which errors often repeat.
+// outcomeOf returns the places that a call changes. If there are none, it returns the answer
+// without the call's own arguments, which errors often repeat.
 func outcomeOf(p *probe) string {
 	var parts []string
 	for _, c := range p.changes {

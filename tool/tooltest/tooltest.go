@@ -104,7 +104,7 @@ func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, e
 		}
 	}()
 	rapid.Check(t, func(t *rapid.T) {
-		f := c.tryRandomMessage(t)
+		f := c.tryRandomMessage(t, c.source.messages())
 		if f.found() {
 			t.Fatalf("%s, see below", f.reason)
 		}
@@ -130,9 +130,9 @@ func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, e
 func Property[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, error)) func(*rapid.T) {
 	t.Helper()
 	c := newChecker(t, world, tools)
-	c.source.fuzzing = true
+	messages := c.source.forFuzzing()
 	return func(t *rapid.T) {
-		f := c.tryRandomMessage(t)
+		f := c.tryRandomMessage(t, messages)
 		if f.found() {
 			t.Fatalf("%s", f.report)
 		}
@@ -207,8 +207,8 @@ func (c *checker[W]) inspect(t rapid.TB) {
 }
 
 // tryRandomMessage looks for a failure. Once there is one, rapid draws ever smaller messages.
-func (c *checker[W]) tryRandomMessage(t *rapid.T) failure {
-	calls := c.source.messages().Draw(t, "message").calls
+func (c *checker[W]) tryRandomMessage(t *rapid.T, messages *rapid.Generator[message]) failure {
+	calls := messages.Draw(t, "message").calls
 	key := fmt.Sprint(calls)
 	f, ok := c.seen[key]
 	if !ok {

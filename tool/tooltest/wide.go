@@ -14,8 +14,8 @@ import (
 // maxWidePairs is how many conflicts of two tools hintWideClaims tries.
 const maxWidePairs = 10
 
-// hintWideClaims logs the tools whose calls wait for others without a visible need. One conflict in
-// which the order matters shows a need. So does a change that no argument names.
+// hintWideClaims logs the tools whose calls wait for others without a visible need. One
+// conflict in which the order matters shows a need. So does a change that no argument names.
 func (c *checker[W]) hintWideClaims(t rapid.TB) {
 	t.Helper()
 	working := filter(c.probes, (*probe).works)
