@@ -59,6 +59,10 @@
 // tried. Put such records into the fresh world. A special record needs an example that reads it if
 // its name is a long number or several words and looks unlike the others.
 //
+// The log does not point at every miss. It can pass over a read that changes the result only for
+// some values, and a call that writes and then fails, if several of its arguments must fit. Give
+// such a call an example.
+//
 // Some calls give the same results in either order, and go wrong only if they overlap at the wrong
 // instant. If that instant is a few instructions long, finding it takes luck. Run the test with
 // -race too, and call exec.CheckClaims in your storage layer, which needs no luck.
