@@ -208,7 +208,7 @@ func TestOrderForgetsFinishedCalls(t *testing.T) {
 	}
 	order := guardOf(t, adapter.Config{Observer: observer}).NewOrder()
 	const calls = 16000 // enough to hide what the gate keeps of its last calls
-	heap() // pools are emptied only by the second collection
+	heap()              // pools are emptied only by the second collection
 	before := heap()
 	for range calls / 2 {
 		order.Expect(edit("1", "a"), edit("2", "a"))
