@@ -245,5 +245,5 @@ func TestTheSeedOfFuzzWavesIsAWholeHistory(t *testing.T) {
 		finished = true
 	})
 	assert.True(t, finished)
-	assert.Greater(t, started, 10)
+	assert.Greater(t, started, 5) // the seed gives another history where an int has 32 bits
 }
