@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"io"
 	"log"
 	"time"
 
@@ -14,36 +15,29 @@ import (
 	"github.com/keywave-go/keywave/tool/text"
 )
 
-// How would my own messages do? The file has one response of a provider in each line, and the rules
-// say what each tool uses.
+// How would my own messages do? The file has responses of a provider, one after the other, and the
+// rules say what each tool uses.
 func ExampleCompare() {
 	declared, err := rules.ReadFile("testdata/rules.json")
 	check(err)
-	responses, err := text.ReadFile("testdata/responses.jsonl", 1<<30)
+	data, err := text.ReadFile("testdata/responses.jsonl", 1<<30)
 	check(err)
 
 	var messages [][]bench.TimedCall
-	for i, response := range bytes.Split(responses, []byte("\n")) {
-		if len(bytes.TrimSpace(response)) == 0 {
-			continue
-		}
-		calls, err := tool.ParseCalls(response)
-		if err != nil {
-			log.Fatalf("line %d must be one whole response: %v", i+1, err)
-		}
+	reported := map[string]bool{}
+	for _, calls := range parseResponses(data) {
 		var message []bench.TimedCall
 		for _, call := range calls {
 			classify := declared.Classify(call.Name, rules.Recorded("/"))
 			class, err := classify(json.RawMessage(call.Arguments))
-			if err != nil {
+			if err != nil && !reported[call.Name] {
 				log.Printf("%s runs alone: %v", call.Name, err)
+				reported[call.Name] = true
 			}
 			// If you know how long your tools take, say so here.
 			message = append(message, bench.TimedCall{Class: class, Takes: time.Second})
 		}
-		if len(message) > 0 {
-			messages = append(messages, message)
-		}
+		messages = append(messages, message)
 	}
 	if len(messages) == 0 {
 		log.Fatal("the file has no tool calls")
@@ -63,6 +57,28 @@ func ExampleCompare() {
 	// rolling pool   6s 1.00
 	// waves          4s 0.67
 	// keyed          4s 0.67
+}
+
+// parseResponses returns the calls of each response that has any.
+func parseResponses(data []byte) (messages [][]tool.Call) {
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	for n := 1; ; n++ {
+		var response json.RawMessage
+		err := decoder.Decode(&response)
+		if err == io.EOF {
+			return messages
+		}
+		if err != nil {
+			log.Fatalf("value %d is not JSON: %v", n, err)
+		}
+		calls, err := tool.ParseCalls(response)
+		if err != nil {
+			log.Fatalf("value %d must be one response or message: %v", n, err)
+		}
+		if len(calls) > 0 {
+			messages = append(messages, calls)
+		}
+	}
 }
 
 func check(err error) {

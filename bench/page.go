@@ -46,8 +46,8 @@ func (r *Report) Summary() []string {
 		say("That is no gain that you would notice.")
 	}
 	if len(r.unknown) > 0 {
-		say("Calls for which there is no rule count as running alone, so keywave may be faster than that: %s. "+
-			"Say what they use with --rules FILE.", r.unknownTools())
+		say("These tools count as running alone, because no rule fits them: %s. "+
+			"keywave may be faster if you say what they use, with --rules FILE.", r.unknownTools())
 	}
 	return all
 }

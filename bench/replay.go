@@ -104,9 +104,10 @@ func ReplaySeq(messages iter.Seq[*transcript.Message], limit, keep int) *Report 
 // ReplayWith is [ReplaySeq] with rules for tools that it does not know.
 //
 // Agents put the name of an MCP server before those of its tools, and a rule may leave it out:
-// "cancel_order" also fits mcp__shop__cancel_order, shop_cancel_order and shop-cancel_order. A rule
-// with a tool's whole name replaces what is known about the tool. The rule "*" fits only tools
-// about which nothing else is known.
+// "cancel_order" also fits mcp__shop__cancel_order, shop_cancel_order and shop-cancel_order. A
+// pattern such as "cancel_*" fits only the first of these, because the others do not show where the
+// server's name ends. A rule with a tool's whole name replaces what is known about the tool. The
+// rule "*" fits only tools about which nothing else is known.
 //
 // If a log does not say when calls started, the calls that only read are taken to have started
 // together. So the gain comes out too low if the agent ran those one by one.

@@ -30,7 +30,7 @@ func replayInTurn(declared rules.Rules, tools ...string) (*Report, string) {
 func TestUnknownToolsGetNoVerdict(t *testing.T) {
 	_, summary := replayInTurn(nil, "cancel", "cancel", "read")
 	assert.NotContains(t, summary, "no gain")
-	assert.Contains(t, summary, "may be faster than that: cancel. Say what they use with --rules")
+	assert.Contains(t, summary, "no rule fits them: cancel. keywave may be faster")
 
 	_, summary = replayInTurn(rules.Rules{"cancel": rules.WritesKey("orders", "id")}, "cancel", "cancel")
 	assert.NotContains(t, summary, "no gain")
@@ -57,6 +57,7 @@ func TestRulesFitTheNamesInLogs(t *testing.T) {
 		{"mcp__shop__cancel_order", rules.Rules{"*": each}, true},
 		{"mcp__shop__bulk_cancel_order", rules.Rules{"cancel_order": each}, false},
 		{"shop_cancel_order", rules.Rules{"cancel_order": each, "order": all}, true},
+		{"shop_cancel_order", rules.Rules{"cancel_*": each}, false},
 		{"shop-cancel_order", rules.Rules{"cancel_order": each}, true},
 		{"edit", rules.Rules{"*": all, "e*": all}, true},
 		{"edit", rules.Rules{"edit": all}, false},

@@ -23,13 +23,14 @@ func printSummary(out io.Writer) {
 
 	fmt.Fprintf(out, `- **Running all calls at once is unsafe.** In %d of a shop's %s messages with several calls, the
   reverse order changes something. In %d, it changes the final state or which calls succeed.
-- **Running them one by one is slow.** On those messages, it takes %.1f times as long as the rolling pool.
-- **keywave keeps the order, and is somewhat faster than that pool.** It saves %.0f%% to %.0f%% on those
-  messages, and %.0f%% to %.0f%% on all %s, most of which have one call. For coding agents, it saves
-  %.0f%% on %s messages with several calls.
+- **Running them one by one is slow.** The %s messages take %.1f times as long as with the rolling pool.
+- **keywave keeps the order, and is somewhat faster than that pool.** It saves %.0f%% to %.0f%% on the
+  %s, and %.0f%% to %.0f%% on all of the shop's %s messages, most of which have one call. For coding
+  agents, it saves %.0f%% on %s messages with several calls.
 
-`, changed, several, serious, ratio(exact[serial].Time, exact[serial].Rolling),
-		saved(simple), saved(exact), saved(allSimple), saved(allExact), all,
+`, changed, several, serious,
+		several, ratio(exact[serial].Time, exact[serial].Rolling),
+		saved(simple), saved(exact), several, saved(allSimple), saved(allExact), all,
 		saved(coding), thousands(len(recordings)))
 
 	fmt.Fprintln(out, "| messages                                 | one by one | waves | keyed |")

@@ -102,7 +102,7 @@ func TestReplayWithRules(t *testing.T) {
 	out, err := keywave(t, "replay", log)
 	require.NoError(t, err)
 	assert.NotContains(t, out, "no gain")
-	assert.Contains(t, out, "may be faster than that: mcp__shop__cancel.")
+	assert.Contains(t, out, "no rule fits them: mcp__shop__cancel.")
 
 	out, err = keywave(t, "replay", "--rules", rules, dir)
 	require.NoError(t, err)
