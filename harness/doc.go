@@ -33,6 +33,8 @@
 //	New, Continue    change nothing; Continue returns ErrPending
 //	Steer            returns ErrNoTurn
 //
+// Questions do not expire, and can be answered in any order.
+//
 // Only a paused turn outlives its process. If the process ends before the pause, or while it works
 // on an answer, the turn ends as after any crash, and its other questions are closed too.
 //

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/semaphore"
 
@@ -19,7 +20,9 @@ type user struct {
 	tenant    string
 	dir       string
 	session   *tool.Session // one for each conversation
+	ask       func(context.Context, tool.Question) (tool.Answer, error)
 	callsLeft *atomic.Int64
+	subAgents *semaphore.Weighted // one for each tenant
 }
 
 type userKey struct{}
@@ -29,13 +32,36 @@ func userOf(ctx context.Context) user {
 	return u
 }
 
-// Each tenant may make two calls, and the third one of north is refused.
-func Example_tenantsWithAQuota() {
-	type order struct{ ID string }
-	refund, err := tool.New(tool.Spec[order, string]{
-		Name:     "refund",
-		Classify: func(in order) (plan.Call, error) { return plan.Writes("orders/" + in.ID), nil },
-		Run:      func(_ context.Context, in order) (string, error) { return "refunded " + in.ID, nil },
+func tenantOf(ctx context.Context) (string, error) { return userOf(ctx).tenant, nil }
+
+func (u user) context() context.Context {
+	return context.WithValue(context.Background(), userKey{}, u)
+}
+
+type orderID struct{ ID string }
+
+// customerOf stands for a query. Orders 1 and 2 have the same customer.
+func customerOf(_ context.Context, order string) (string, error) {
+	return map[string]string{"1": "7", "2": "7", "3": "8"}[order], nil
+}
+
+func refundOrder(_ context.Context, in orderID) (string, error) { return "refunded " + in.ID, nil }
+
+func refundOf(order string) tool.Call {
+	return tool.Call{Name: "refund", Arguments: `{"ID":"` + order + `"}`}
+}
+
+func refundTools() *tool.Set {
+	refund, err := tool.New(tool.Spec[orderID, string]{
+		Name: "refund",
+		ClassifyContext: func(ctx context.Context, in orderID) (plan.Call, error) {
+			ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // RunTimeout does not cover this
+			defer cancel()
+			customer, err := customerOf(ctx, in.ID)
+			return plan.Writes("orders/"+in.ID, "customers/"+customer), err
+		},
+		Run:        refundOrder,
+		RunTimeout: 30 * time.Second, // unlike Timeout, it does not count waiting
 	})
 	if err != nil {
 		log.Fatal(err)
@@ -44,12 +70,37 @@ func Example_tenantsWithAQuota() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	options := []exec.Option{
-		exec.In(exec.NewDomain()),
-		exec.Tenant(func(ctx context.Context) (string, error) { return userOf(ctx).tenant, nil }),
-		exec.StrictNesting(),                           // optional: see "Sub-agents"
-		exec.Group(semaphore.NewWeighted(4), "refund"), // optional: four refunds at once
+	return tools
+}
+
+func printResults(results []tool.Result, err error) {
+	if err != nil {
+		log.Fatal(err)
 	}
+	for _, result := range results {
+		fmt.Println(result.Text())
+	}
+}
+
+// The refunds of one customer wait for each other.
+func Example_claimsThatNeedAQuery() {
+	classes, _ := tool.Classify(refundTools(), []tool.Call{refundOf("1"), refundOf("2"), refundOf("3")})
+	fmt.Println(plan.Waves(plan.NewWaves(), classes...))
+	// Output: [[0 2] [1]]
+}
+
+// Each tenant may make two calls, and the third one of north is refused.
+func Example_tenantsWithAQuota() {
+	options := []exec.Option{
+		exec.In(exec.NewDomain()), // a new domain for each request would protect nothing
+		exec.Tenant(tenantOf),     // "orders/1" is a different key for each tenant
+	}
+	options = append(options,
+		exec.Limit(4), // four calls of a message at once
+		// These count the calls of all sessions and tenants that get the same semaphore.
+		exec.Group(semaphore.NewWeighted(3), "refund"),
+		exec.Shared(semaphore.NewWeighted(100)), // all tools, except those with MakesCalls
+	)
 	quota := func(next tool.Handler) tool.Handler {
 		return func(ctx context.Context, c *tool.Invocation) (tool.Result, error) {
 			left := userOf(ctx).callsLeft.Add(-1)
@@ -59,26 +110,58 @@ func Example_tenantsWithAQuota() {
 			return next(ctx, c)
 		}
 	}
-	pipeline := &tool.Pipeline{
-		Session:    func(ctx context.Context) *tool.Session { return userOf(ctx).session },
-		Middleware: []tool.Middleware{quota},
-	}
+	pipeline := &tool.Pipeline{Middleware: []tool.Middleware{quota}}
 
-	north := user{tenant: "north", session: new(tool.Session), callsLeft: new(atomic.Int64)}
+	north := user{tenant: "north", callsLeft: new(atomic.Int64)}
 	north.callsLeft.Store(2)
-	ctx := context.WithValue(context.Background(), userKey{}, north)
-	call := tool.Call{Name: "refund", Arguments: `{"ID":"1"}`}
-	results, err := pipeline.Run(ctx, tools, []tool.Call{call, call, call}, options...)
-	if err != nil {
-		log.Fatal(err)
-	}
-	for _, result := range results {
-		fmt.Println(result.Text())
-	}
+	ctx, tools := north.context(), refundTools()
+	calls := []tool.Call{refundOf("1"), refundOf("1"), refundOf("1")}
+	results, err := pipeline.Run(ctx, tools, calls, options...)
+	printResults(results, err)
 	// Output:
 	// refunded 1
 	// refunded 1
 	// No calls are left.
+}
+
+func askingPipeline() *tool.Pipeline {
+	pipeline := &tool.Pipeline{
+		Policy: func(_ context.Context, c *tool.Invocation) (tool.Verdict, error) {
+			if c.Tool.Name != "refund" {
+				return tool.Verdict{Action: tool.Allow}, nil
+			}
+			scope := string(c.Arguments) // without a scope, "always" allows all refunds
+			return tool.Verdict{Action: tool.Ask, Reason: "a refund needs approval", Scope: scope}, nil
+		},
+		Approve: func(ctx context.Context, q tool.Question) (tool.Answer, error) {
+			return userOf(ctx).ask(ctx, q)
+		},
+		// Give each conversation a new(tool.Session), or all users wait for each other's answers.
+		Session:        func(ctx context.Context) *tool.Session { return userOf(ctx).session },
+		SkipDependents: true, // after a no or a failure, skip the changes that conflict with it
+	}
+	return pipeline
+}
+
+// The answer "always" counts for one order, in one conversation.
+func Example_alwaysWithinAScope() {
+	always := func(_ context.Context, q tool.Question) (tool.Answer, error) {
+		fmt.Println("asked about", q.Scope)
+		return tool.Answer{Allow: true, Session: true}, nil
+	}
+	pipeline, tools := askingPipeline(), refundTools()
+	first := user{session: new(tool.Session), ask: always}
+	second := user{session: new(tool.Session), ask: always}
+	printResults(pipeline.Run(first.context(), tools, []tool.Call{refundOf("1"), refundOf("1"), refundOf("2")}))
+	printResults(pipeline.Run(second.context(), tools, []tool.Call{refundOf("1")}))
+	// Output:
+	// asked about {"ID":"1"}
+	// asked about {"ID":"2"}
+	// refunded 1
+	// refunded 1
+	// refunded 2
+	// asked about {"ID":"1"}
+	// refunded 1
 }
 
 // Two sessions in different directories claim the same key when they mean the same file.

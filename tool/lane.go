@@ -29,6 +29,8 @@ func Run(ctx context.Context, t Tools, calls []Call, opts ...exec.Option) ([]Res
 
 // Run is the function [Run] with the functions of the pipeline around each call. If a question was
 // postponed, the error is [ErrPending].
+//
+// In the body of a call, a Pipeline with any setting replaces that of the call, including its Policy.
 func (p *Pipeline) Run(ctx context.Context, t Tools, calls []Call, opts ...exec.Option) ([]Result, error) {
 	l, err := p.Open(ctx, t, opts...)
 	if err != nil {

@@ -142,7 +142,7 @@ type Verdict struct {
 	Reason string // for the model, or for the person who is asked
 
 	// Scope names what an answer for the whole session allows, besides the tool. Calls of the tool with the same Scope are
-	// not asked about again.
+	// not asked about again. To withdraw earlier answers, put a version into the Scope.
 	Scope string
 }
 

@@ -13,6 +13,8 @@
 // IDs that are unique in the conversation, and add results by those IDs. Begin each message of the
 // user with [Service.Cancel], and add its results too. A call that still has none has not run.
 //
+// Several questions can be open at once. They do not expire, and can be answered in any order.
+//
 // # Requests at the same time
 //
 // One request at a time works on a conversation, in all processes that share the store. Each method

@@ -88,7 +88,8 @@ func (s *Service) extend(host *tool.Pipeline) *tool.Pipeline {
 
 // Run runs the next message of a conversation, as [tool.Pipeline.Run] does. If a question is
 // postponed, the error wraps [tool.ErrPending], and the last [Service.Answer] returns the results.
-// With another error there can be results too, for example after a deadline.
+// With another error there can be results too, for example after a deadline. A message that comes
+// twice runs twice: only the host can tell a double click from a repeated wish.
 //
 // If the message before has open questions, or its process has died, Run runs nothing and the error
 // wraps [exec.ErrBusy]. The model has not read what that message did: get it from [Service.Cancel].

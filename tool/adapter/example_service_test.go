@@ -27,7 +27,7 @@ func tenantOf(ctx context.Context) (string, error) {
 	if u, ok := ctx.Value(userKey{}).(*user); ok {
 		return u.tenant, nil
 	}
-	return "", errSignIn
+	return "", errSignIn // the call fails
 }
 
 func rootOf(ctx context.Context) (rules.Paths, error) {
@@ -44,9 +44,9 @@ func ExampleConfig_service() {
 			"edit": rules.WritesPath("file"),
 			"task": {MakesCalls: true}, // runs a sub-agent
 		},
-		RootContext:    rootOf,
-		Limits:         []adapter.Limit{{Max: 10, Tools: []string{"task"}}},
+		RootContext:    rootOf, // like tenantOf, it returns the user's directory
 		RefuseBadCalls: true,
+		Limits:         []adapter.Limit{{Max: 10, Tools: []string{"task"}}}, // for all tenants together
 		Options:        []exec.Option{exec.Tenant(tenantOf), exec.StrictNesting()},
 	})
 	if err != nil {

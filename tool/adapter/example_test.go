@@ -4,11 +4,13 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"path/filepath"
 	"strings"
 	"sync"
 
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool/adapter"
+	"github.com/keywave-go/keywave/tool/keys"
 	"github.com/keywave-go/keywave/tool/rules"
 )
 
@@ -19,19 +21,23 @@ func ExampleConfig() {
 			"close_task": rules.WritesKey("task", "id"), // the task in the argument "id"
 			"list_tasks": rules.ReadsKey("task", ""),    // all tasks
 			"search":     {Free: true},                  // nothing that other calls use
+			"stop_job":   {Immediate: true},             // stops or answers a call, so it never waits
 		},
 		Funcs: map[string]adapter.Func{
 			"invite": adapter.Typed(func(in invite) (plan.Call, error) {
 				return plan.Writes("user/" + strings.ToLower(in.Email)), nil
 			}),
 		},
-		Limits: []adapter.Limit{{Max: 3, Tools: []string{"search"}}},
+		Limits: []adapter.Limit{{Max: 3, Tools: []string{"search"}}}, // in all sessions together
 	})
 	if err != nil {
 		log.Fatal(err)
 	}
 	for _, c := range []adapter.Call{
 		{Name: "close_task", Arguments: `{"id": 7}`},
+		{Name: "list_tasks"},
+		{Name: "search"},
+		{Name: "stop_job"},
 		{Name: "invite", Arguments: `{"email": "Info@example.com"}`},
 		{Name: "deploy"},
 	} {
@@ -40,8 +46,39 @@ func ExampleConfig() {
 	}
 	// Output:
 	// [write task/7] <nil>
+	// [read task/...] <nil>
+	// [] <nil>
+	// [] <nil>
 	// [write user/info@example.com] <nil>
 	// [] there is no rule for the tool "deploy"
+}
+
+// The tools work in another directory than the process. Both calls name the same file.
+func ExampleConfig_root() {
+	dir, err := filepath.Abs("internal")
+	if err != nil {
+		log.Fatal(err)
+	}
+	declared := rules.Rules{"edit": rules.WritesPath("file")}
+	root, err := keys.OpenRoot(dir) // from tool/keys
+	if err != nil {
+		log.Fatal(err)
+	}
+	guard, err := adapter.New(adapter.Config{Rules: declared, Root: root})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer root.Close()
+	edit := func(file string) plan.Call {
+		class, err := guard.Classify(adapter.Call{Name: "edit", Arguments: fmt.Sprintf(`{"file": %q}`, file)})
+		if err != nil {
+			log.Fatal(err)
+		}
+		return class
+	}
+	absolute := edit(filepath.Join(dir, "a"))
+	fmt.Println(plan.Conflict(edit("a"), absolute), plan.Conflict(edit("b"), absolute))
+	// Output: true false
 }
 
 // A framework starts all calls of a message at once. Like most, it has a hook after the model, and

@@ -37,7 +37,8 @@ type Config struct {
 
 	// Root is the directory in which the tools work, from [keys.OpenRoot]. The default is the
 	// working directory. A call with a path outside of it claims all files. Relative paths must
-	// start where they do for the tools: if that is a subdirectory, use [keys.Root.At].
+	// start where they do for the tools: if that is a subdirectory, use [keys.Root.At]. For files
+	// in a sandbox, in memory or on another machine, use [rules.Recorded], which follows no links.
 	Root rules.Paths
 
 	// RootContext replaces Root if the directory depends on the session. It is called several times
@@ -97,6 +98,9 @@ type Limit struct {
 // the server's call after 10 seconds if an agent has started an equal call up to 2 seconds earlier,
 // and still runs it; a prefix in the agent's name for the tool does not count. This is a guess: a
 // call that was changed or delayed on its way hangs, and another client's equal call can fail.
+//
+// With two Guards, the agent's keeps the model's order, and the server's keeps all clients apart.
+// So tools that share data with the server's tools belong on the server.
 //
 // A sub-agent with separate resources can also have its own Guard, and its calls then wait only
 // there. If that Guard is shared with other processes through [exec.In], the tool that runs the

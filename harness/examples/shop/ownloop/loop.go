@@ -22,9 +22,9 @@ type reply struct {
 	Results   []string           `json:"results,omitempty"`
 }
 
-// ask takes a message of the user.
+// ask takes a message of the user, who can write again instead of answering.
 func (l loop) ask(ctx context.Context, conversation, text string) (reply, error) {
-	earlier, err := l.svc.Cancel(ctx, conversation)
+	earlier, err := l.svc.Cancel(ctx, conversation) // closes open questions, returns the last results
 	if err != nil {
 		return reply{}, err
 	}
@@ -39,15 +39,9 @@ func (l loop) ask(ctx context.Context, conversation, text string) (reply, error)
 	return l.goOn(ctx, conversation, message, err)
 }
 
-// answer takes the answer to a question.
+// answer takes the answer to a question. After a double click, the error is tool.ErrNoQuestion.
 func (l loop) answer(ctx context.Context, conversation, question string, a tool.Answer) (reply, error) {
 	message, err := l.svc.Answer(ctx, conversation, question, a)
-	return l.goOn(ctx, conversation, message, err)
-}
-
-// last is for a client that has lost its reply.
-func (l loop) last(ctx context.Context, conversation string) (reply, error) {
-	message, err := l.svc.Last(ctx, conversation)
 	return l.goOn(ctx, conversation, message, err)
 }
 
@@ -65,6 +59,12 @@ func (l loop) goOn(ctx context.Context, conversation string, m service.Message, 
 	}
 	results, err := l.history.read(ctx, conversation)
 	return reply{Results: results}, err
+}
+
+// last is for a client that has lost its reply.
+func (l loop) last(ctx context.Context, conversation string) (reply, error) {
+	message, err := l.svc.Last(ctx, conversation)
+	return l.goOn(ctx, conversation, message, err)
 }
 
 // askModel stands for a request to the model. It turns a text such as "refund 1, close 1" into calls.

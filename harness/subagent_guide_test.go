@@ -1,0 +1,79 @@
+package harness_test
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/semaphore"
+
+	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool"
+)
+
+// This file checks what SERVICES.md says about sub-agents.
+
+type errand struct{ Text string }
+
+// askModel stands for the model of a sub-agent.
+func askModel(context.Context, string) []tool.Call { return []tool.Call{refundOf("1")} }
+
+func delegatingTools(t *testing.T) *tool.Set {
+	tools := refundTools()
+	delegate, err := tool.New(tool.Spec[errand, string]{
+		Name: "delegate",
+		// It holds no claims, because its inner calls take their own. So several can work at once.
+		MakesCalls: true,
+		Classify:   func(errand) (plan.Call, error) { return plan.Free(), nil },
+		Run: func(ctx context.Context, in errand) (string, error) {
+			calls := askModel(ctx, in.Text)
+			results, err := tool.Run(ctx, tools, calls) // ctx has the domain, tenant and pipeline
+			return summarize(results), err
+		},
+	})
+	require.NoError(t, err)
+	require.NoError(t, tools.Swap(nil, delegate))
+	return tools
+}
+
+func summarize(results []tool.Result) (text string) {
+	for _, r := range results {
+		text += r.Text()
+	}
+	return text
+}
+
+func TestASubAgentThatAsksDelaysOnlyItsTenant(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		pipeline, tools, domain := askingPipeline(), delegatingTools(t), exec.NewDomain()
+		calls := []tool.Call{{Name: "delegate", Arguments: `{"Text":"Refund order 1."}`}}
+		done := make(chan string, 3)
+		request := func(u user) {
+			u.session = new(tool.Session)
+			ctx := u.context()
+			group := exec.Group(userOf(ctx).subAgents, "delegate") // a semaphore for each tenant
+			results, err := pipeline.Run(ctx, tools, calls, exec.In(domain), exec.Tenant(tenantOf), group)
+			assert.NoError(t, err)
+			done <- u.tenant + " " + summarize(results)
+		}
+		answers := make(chan tool.Answer)
+		slow := func(context.Context, tool.Question) (tool.Answer, error) { return <-answers, nil }
+		yes := func(context.Context, tool.Question) (tool.Answer, error) { return tool.Answer{Allow: true}, nil }
+		north, south := semaphore.NewWeighted(1), semaphore.NewWeighted(1)
+
+		go request(user{tenant: "north", subAgents: north, ask: slow})
+		synctest.Wait()
+		go request(user{tenant: "north", subAgents: north, ask: yes})
+		go request(user{tenant: "south", subAgents: south, ask: yes})
+		synctest.Wait()
+		assert.Equal(t, "south refunded 1", <-done)
+		assert.Empty(t, done, "the sub-agent that asks keeps its permit")
+
+		answers <- tool.Answer{Allow: true}
+		assert.Equal(t, "north refunded 1", <-done)
+		assert.Equal(t, "north refunded 1", <-done)
+	})
+}
