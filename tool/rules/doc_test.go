@@ -105,3 +105,32 @@ func TestTheMCPManualsRulesForTasksKeepReadsAndWritesApart(t *testing.T) {
 	assertReadsWait()
 	assert.False(t, plan.Conflict(call("update_task", "1"), call("update_task", "2")))
 }
+
+func TestTheMCPManualsListOfRulesClaimsWhatItsCommentsSay(t *testing.T) {
+	page, err := os.ReadFile("../../harness/cmd/keywave/MCP.md")
+	require.NoError(t, err)
+	block := regexp.MustCompile("(?s)What a rule can say\\s+```jsonc\n(.*?)```").FindSubmatch(page)
+	require.NotNil(t, block)
+	declared := parse(t, string(block[1]))
+	var tried []string
+	for _, tt := range []struct{ tool, arguments, want string }{
+		{"show_note", `{"file": "a"}`, "read file/w/a/..."},
+		{"save_note", `{"file": "a"}`, "write file/w/a/..."},
+		{"save_note", `{"file": "a", "dryRun": true}`, "read file/w/a/..."},
+		{"search", `{"dir": "src"}`, "read file/w/src/..."},
+		{"search", `{}`, "read file/w/..."},
+		{"query", `{}`, "write file/w/data.db/..."},
+		{"patch", `{"input": "*** Update File: a.go"}`, "write file/w/a.go/..."},
+		{"fetch", `{"link": "https://example.com/a"}`, "read url/example.com/a"},
+		{"list_*", `{}`, "read tasks/..."},
+		{"get_task", `{"id": 7}`, "read tasks/7"},
+		{"get_time", `{}`, "free"},
+		{"stop_job", `{}`, "free"},
+		{"reset", `{}`, "exclusive"},
+	} {
+		assert.Equal(t, tt.want, said(declared, "/w", tt.tool, tt.arguments), tt.tool)
+		tried = append(tried, tt.tool)
+	}
+	assert.Subset(t, tried, slices.Collect(maps.Keys(declared)))
+	assert.True(t, declared["stop_job"].Immediate)
+}

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
 
@@ -69,4 +70,39 @@ func TestTheLoopGoesOnAfterAPauseAndAFailedCall(t *testing.T) {
 	require.Len(t, chat.results, 2)
 	assert.Contains(t, chat.results[0], "unknown")
 	assert.Equal(t, `2 ["milk","tea"]`, chat.results[1])
+}
+
+func TestThePipelineSkipsWhatDependsOnARefusedCall(t *testing.T) {
+	all, err := newLists().tools()
+	require.NoError(t, err)
+	tools, err := tool.NewSet(all...)
+	require.NoError(t, err)
+	askAboutAdding := func(_ context.Context, c *tool.Invocation) (tool.Verdict, error) {
+		if c.Tool.Name == "add" {
+			return tool.Verdict{Action: tool.Ask}, nil
+		}
+		return tool.Verdict{Action: tool.Allow}, nil
+	}
+	askUser := func(context.Context, tool.Question) (tool.Answer, error) { return tool.Answer{}, nil }
+	ctx := t.Context()
+	calls := []tool.Call{
+		{Name: "add", Arguments: `{"list": "shop", "text": "tea"}`},
+		{Name: "copy", Arguments: `{"from": "shop", "to": "todo"}`},
+		{Name: "greet"},
+	}
+
+	pipeline := &tool.Pipeline{
+		Policy:         askAboutAdding, // allows a call, denies it, or wants a person to decide
+		Approve:        askUser,
+		SkipDependents: true, // after a no or a failure, skip the changes that conflict with it
+	}
+	results, err := pipeline.Run(ctx, tools, calls,
+		exec.In(domain),
+		exec.Limit(4),             // calls at once; the default is 8
+		exec.Admit(plan.NewKeyed), // no waves: a call waits only for those that it conflicts with
+	)
+	require.NoError(t, err)
+	assert.Equal(t, tool.ApprovalRejected, results[0].Code)
+	assert.Equal(t, tool.NotRun, results[1].Code)
+	assert.Equal(t, "hello", results[2].Text())
 }
