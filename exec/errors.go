@@ -26,7 +26,8 @@ var (
 	ErrLeaseLost = errors.New("lease was lost")
 	// ErrPaused: an earlier call that this one conflicts with is paused. See [Place.Pause].
 	ErrPaused = errors.New("an earlier call is paused")
-	// ErrBusy: the call would have to wait for its claims or for a permit. See [Place.EnterYielding].
+	// ErrBusy: the call would have to wait for its claims or for a permit (see [Place.EnterYielding]),
+	// or for the call that has made it (see [Gate]).
 	ErrBusy = errors.New("other calls are in the way")
 	// ErrAbsent: an earlier call that this one conflicts with has not come. See [Patience].
 	ErrAbsent = errors.New("an earlier call has not started")

@@ -30,11 +30,11 @@ import (
 // not entered holds nothing in the domain, so a Gate needs no Close. Its methods and those of its
 // places are safe for concurrent use. Package tool/adapter puts gates into frameworks.
 //
-// Calls of different tenants can share a gate, and so can a call and its inner calls. But only Enter
-// shows whose a call is, so they still wait for a conflicting call that has yet to enter. An inner
-// call does so for no longer than [Patience]. In a domain, it waits for other running calls only as
-// the call of an inner lane does. Without one, it gets [ErrUncovered] if it conflicts with a running
-// call whose own inner calls wait for its parent.
+// Calls of different tenants can share a gate. But only Enter shows whose a call is, so they still
+// wait for a conflicting call that has yet to enter.
+//
+// Give the calls that a body makes a gate of their own. At that of their parent, they come after all
+// earlier calls: one that would wait for its parent, directly or through others, gets [ErrBusy].
 type Gate struct {
 	options
 	limiter *permit.Limiter
@@ -46,6 +46,7 @@ type Gate struct {
 	unplanned []*Place       // in their order, the calls that have yet to join the queue: see plan
 	places    map[int]*Place // the calls of both, by their index
 	tracker   stale.Tracker
+	changed   signal    // any of the calls has changed
 	reserved  int       // how many places there have been
 	busy      int       // how many calls have their turn
 	idle      time.Time // when the last of them has left

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/keywave-go/keywave/exec/internal/permit"
 	"github.com/keywave-go/keywave/exec/internal/stale"
 	"github.com/keywave-go/keywave/plan"
 )
@@ -32,96 +31,60 @@ func (p *Place) awaitTurn(ctx context.Context) error {
 		case by == p: // its own look-up is wanted
 			continue
 		}
-		timeout, err := p.patienceWith(by, since)
+		err := p.waitBehind(ctx, by, since)
 		if err != nil {
 			return err
 		}
-		p.report(Waiting, p.waitFor(by))
-		p.sleepBehind(ctx, by, timeout)
 	}
 	return context.Cause(ctx)
 }
 
-// patienceWith returns an error if p cannot wait for another call. If that call has yet to come, it
-// returns when to look again.
-func (p *Place) patienceWith(by *Place, since time.Time) (timeout <-chan time.Time, err error) {
+// waitBehind waits until there can be news about the call in the way, or about p.
+func (p *Place) waitBehind(ctx context.Context, by *Place, since time.Time) error {
 	g := p.gate
-	switch by.state {
-	case paused:
-		return nil, fmt.Errorf("%w: call %d (%s)", ErrPaused, by.Index()+1, shorten(by.tool))
-	case inside:
-		if p.isInner() && by.scope.parent != p.scope.parent && p.wouldDeadlock(by) {
-			return nil, fmt.Errorf("%w: call %d conflicts with call %d (%s), which waits for the call that has made it",
-				ErrUncovered, p.Index()+1, by.Index()+1, shorten(by.tool))
-		}
-	case expected:
-		left := p.patienceLeft(since)
-		if left > 0 {
-			return time.After(left), nil
-		}
-		if !p.isInner() { // or the absent call may only be waiting for p's parent
+	switch {
+	case by.state == paused:
+		return fmt.Errorf("%w: %s", ErrPaused, by.name())
+	case by.state == overdue:
+		return g.absent(by)
+	case p.waitsOutsideItsParent(by):
+		return p.waitAsInnerCall(ctx, by, since)
+	}
+	var timeout <-chan time.Time
+	if by.state == expected {
+		left := g.patienceLeft(since)
+		if left <= 0 {
 			by.set(overdue)
 			g.overdue = append(g.overdue, by)
+			return g.absent(by)
 		}
-		fallthrough
-	case overdue:
-		return nil, fmt.Errorf("%w after %v: call %d (%s)", ErrAbsent, g.patience, by.Index()+1, shorten(by.tool))
+		timeout = time.After(left)
 	}
-	return nil, nil
+	p.report(Waiting, p.waitFor(by))
+	// These are taken with the lock held, so that no change is missed before the select.
+	own, other := p.changed.next(), by.changed.next()
+	p.unlocked(func() {
+		select {
+		case <-own:
+		case <-other:
+		case <-timeout:
+		case <-ctx.Done():
+		}
+	})
+	return nil
 }
 
 // patienceLeft returns how much longer to wait for a call that has been missed since a time. Time
-// in which other calls run does not count, because the framework may be at its limit. It does for
-// an inner call, whose parent runs until the wait has ended.
-func (p *Place) patienceLeft(since time.Time) time.Duration {
-	g := p.gate
-	switch {
-	case p.isInner():
-		return g.patience - time.Since(since)
-	case g.busy > 0:
+// in which other calls run does not count, because the framework may be at its limit.
+func (g *Gate) patienceLeft(since time.Time) time.Duration {
+	if g.busy > 0 {
 		return g.patience
 	}
 	return g.patience - min(time.Since(since), time.Since(g.idle))
 }
 
-// sleepBehind waits without the lock until there can be news about the call in the way, or about p.
-func (p *Place) sleepBehind(ctx context.Context, by *Place, timeout <-chan time.Time) {
-	// If the calls have different parents, the wait can close a cycle: the call at its head may need
-	// a permit that p's parent holds.
-	parent, head := p.scope.parent, by
-	crosses := parent != nil && by.state.inUse() && by.scope.parent != parent
-	if crosses {
-		head = p.gate.headOfWait(by)
-	}
-	// These are taken with the lock held, so that no change is missed before the select.
-	own, next, first := p.changes(), by.changes(), head.changes()
-	sleep := func() {
-		select {
-		case <-own:
-		case <-next:
-		case <-first:
-		case <-timeout:
-		case <-ctx.Done():
-		}
-	}
-	holder := head.holder
-	if !crosses || holder == nil {
-		p.unlocked(sleep)
-		return
-	}
-	p.unlocked(func() { permit.Behind(&parent.permits, &holder.permits, sleep) })
-}
-
-// headOfWait follows the calls that wait for one another, from p to the one that does not.
-func (g *Gate) headOfWait(p *Place) *Place {
-	for p.state == arrived {
-		by := g.inTheWay(p)
-		if by == nil || by == p {
-			break
-		}
-		p = by
-	}
-	return p
+func (g *Gate) absent(p *Place) error {
+	return fmt.Errorf("%w after %v: %s", ErrAbsent, g.patience, p.name())
 }
 
 func (p *Place) waitFor(by *Place) Wait {
@@ -146,7 +109,7 @@ func (g *Gate) blocker(p *Place) *Place {
 		p.wantLookup()
 		return p
 	}
-	if p.entry.Waits() { // for a call that it may pass
+	if p.entry.Waits() { // for a call of another tenant
 		g.tracker.Rescan()
 	}
 	ownChanged := g.tracker.Update(&p.order, p.classify())
@@ -195,7 +158,7 @@ func (g *Gate) inTheWay(p *Place) *Place {
 	if !p.mayPass(last.Value) {
 		return last.Value
 	}
-	// The queue names only the last conflict, and knows neither tenants nor parents.
+	// The queue names only the last conflict, and knows no tenants.
 	var by *Place
 	for _, other := range g.places {
 		isAhead := other.state.hasTurn() || other.Index() < p.Index()
@@ -209,56 +172,14 @@ func (g *Gate) inTheWay(p *Place) *Place {
 	return by
 }
 
-// mayPass reports whether p need not wait for a call, although their classifications conflict.
+// mayPass reports whether two calls belong to different tenants (E18), which only Enter shows. A
+// limit of 1 keeps the order of all calls.
 func (p *Place) mayPass(other *Place) bool {
-	mine, theirs := p.scope, other.scope
-	switch {
-	case theirs == nil: // only Enter shows its tenant and its parent
+	if other.scope == nil || p.gate.limit == 1 {
 		return false
-	case mine.tenant != theirs.tenant && mine.tenant != "" && theirs.tenant != "":
-		return p.gate.limit > 1 || p.isInner() // E18, but a limit of 1 keeps the order of all calls
-	case mine.parent == theirs.parent || !p.isInner():
-		return false
-	case !other.state.hasTurn():
-		return true // an inner call is part of its parent, which the other one may be waiting for
-	case mine.domain != nil && sameDomain(mine.root, theirs.root):
-		return true // the domain keeps them apart, and the other one may wait there for p's parent
 	}
-	class := other.order.Class()
-	onlyMakesCalls := class.MakesCalls && len(class.Claims) == 0
-	return onlyMakesCalls || mine.isBelow(other.holder)
-}
-
-// wouldDeadlock reports whether a running call waits, through its own inner calls, for a call above
-// p. Neither of them could give way, because both bodies have begun.
-func (p *Place) wouldDeadlock(by *Place) bool {
-	awaited := []*Place{by}
-	for i := 0; i < len(awaited); i++ {
-		running := awaited[i].holder
-		if p.scope.isBelow(running) {
-			return true
-		}
-		for _, inner := range p.gate.places {
-			if inner.state != arrived || !inner.scope.isBelow(running) {
-				continue
-			}
-			next := p.gate.inTheWay(inner)
-			if next != nil && next.state == inside && !slices.Contains(awaited, next) {
-				awaited = append(awaited, next)
-			}
-		}
-	}
-	return false
-}
-
-// isInner reports whether the call is made, at any depth, by a running call of the same gate.
-func (p *Place) isInner() bool {
-	for above := p.scope.parent; above != nil; above = above.scope.parent {
-		if above.scope.gate == p.gate && !above.returned.Load() {
-			return true
-		}
-	}
-	return false
+	mine, theirs := p.scope.tenant, other.scope.tenant
+	return mine != theirs && mine != "" && theirs != ""
 }
 
 // plan moves calls into the queue, up to the first one whose look-up has no answer. That one could

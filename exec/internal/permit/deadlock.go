@@ -1,6 +1,8 @@
 package permit
 
 import (
+	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 )
@@ -88,10 +90,14 @@ func (c *Call) WaitForClaims(ahead Ahead, block func()) {
 	c.sleep(&wait{ahead: ahead}, block)
 }
 
-// Behind calls block, in which a call that parent has made waits until other has ended.
-func Behind(parent, other *Call, block func()) {
+// WaitForCall calls block, in which a call that parent has made waits until other has ended. In a
+// deadlock that has no other remedy, it cancels the context of block, and reports that.
+func WaitForCall(ctx context.Context, parent, other *Call, block func(context.Context)) (deadlocked bool) {
+	waitCtx, wake := context.WithCancel(ctx)
+	defer wake()
 	c := &Call{parent: parent, underClaims: parent.hasClaims || parent.underClaims}
-	c.sleep(&wait{behind: other}, block)
+	c.sleep(&wait{behind: other, wake: wake}, func() { block(waitCtx) })
+	return waitCtx.Err() != nil && ctx.Err() == nil
 }
 
 // Waits returns how many waits the graph has.
@@ -227,6 +233,12 @@ func (g *waitGraph) applyRemedy(c *Call) (then func()) {
 			if lent {
 				return func() {}
 			}
+		}
+	}
+	for _, n := range slices.Backward(stuck) { // backward, to begin with the wait that has closed the cycle
+		if n.wait != nil && n.wait.behind != nil {
+			n.call.wake()
+			return func() {}
 		}
 	}
 	return nil

@@ -31,6 +31,20 @@ func (c *testCall) callsAndQueues(ahead Ahead) (end func()) {
 	return newCall(c.t, Needs{Parent: &c.Call, Claims: true}).queues(ahead)
 }
 
+// callsAndAwaits makes an inner call that waits for another call.
+func (c *testCall) callsAndAwaits(other *testCall) (end func()) {
+	ctx, cancel := context.WithCancel(c.t.Context())
+	go func() {
+		deadlocked := WaitForCall(ctx, &c.Call, &other.Call, func(ctx context.Context) { <-ctx.Done() })
+		c.wasRefused.Store(deadlocked)
+	}()
+	synctest.Wait()
+	return func() {
+		cancel()
+		synctest.Wait()
+	}
+}
+
 func claimsOf(c *testCall) Ahead {
 	return func() ([]*Call, bool) {
 		if c.hasNoMore.Load() {
@@ -227,9 +241,9 @@ func TestAWaitBehindACallIsPartOfACycle(t *testing.T) {
 		l := NewLimiter(1)
 		agent, between := start(t, Needs{Limiter: l}), start(t, Needs{})
 		edit := start(t, Needs{Limiter: l, Claims: true})
-		end := blocks(t, func(block func()) { Behind(&agent.Call, &between.Call, block) })
+		end := agent.callsAndAwaits(between)
 		assert.False(t, edit.runs.Load())
-		blocks(t, func(block func()) { Behind(&between.Call, &edit.Call, block) })
+		between.callsAndAwaits(edit)
 		assert.True(t, edit.runs.Load())
 		assert.False(t, edit.gaveWay.Load())
 		end()
@@ -247,7 +261,7 @@ func TestACycleLeadsThroughTheClaimsThatAnAwaitedCallWaitsFor(t *testing.T) {
 			if behindIsLast {
 				awaited.queues(claimsOf(edit))
 			}
-			blocks(t, func(block func()) { Behind(&agent.Call, &awaited.Call, block) })
+			agent.callsAndAwaits(awaited)
 			if !behindIsLast {
 				awaited.queues(claimsOf(edit))
 			}

@@ -67,7 +67,7 @@ type Call struct {
 	wait       atomic.Pointer[wait] // nil unless the call is asleep
 	below      map[*Call]struct{}   // the sleeping calls that it has made, at any depth
 	waitsBelow atomic.Int32         // len(below), for readers without the lock
-	awaited    atomic.Int32         // how many calls wait for it in Behind
+	awaited    atomic.Int32         // how many calls wait for it in WaitForCall
 }
 
 // Init prepares a call that holds nothing yet.

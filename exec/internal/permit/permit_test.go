@@ -40,6 +40,7 @@ type testCall struct {
 	t                        *testing.T
 	cancel                   context.CancelFunc
 	runs, gaveWay, hasNoMore atomic.Bool // the last one: it has released its claims
+	wasRefused               atomic.Bool // the wait of its inner call has ended in a deadlock
 }
 
 func newCall(t *testing.T, n Needs) *testCall {

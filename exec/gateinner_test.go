@@ -1,0 +1,204 @@
+package exec_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"golang.org/x/sync/semaphore"
+
+	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
+)
+
+// assertRefusedAtOnce enters a place whose wait would never end.
+func assertRefusedAtOnce(t *testing.T, body context.Context, p *exec.Place) {
+	t.Helper()
+	soon, cancel := context.WithTimeout(body, time.Millisecond)
+	defer cancel()
+	_, err := p.Enter(soon)
+	assert.ErrorIs(t, err, exec.ErrBusy)
+	assert.ErrorContains(t, err, "a gate of their own")
+}
+
+func TestE17AnInnerCallDoesNotWaitForItsParent(t *testing.T) {
+	for name, c := range map[string]struct {
+		limit           int
+		parent, between plan.Call
+	}{
+		"a limit of 1":              {1, subAgent, plan.Free()},
+		"behind an undeclared call": {8, subAgent, plan.Call{}},
+		"with its parent's claims":  {8, plan.Writes("k"), plan.Free()},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				g := newGate(t, exec.Limit(c.limit))
+				var framework sync.WaitGroup
+				parent, between := reserve(g, c.parent), reserve(g, c.between)
+				framework.Go(func() { runAt(t, t.Context(), between, takes(0)) })
+				runAt(t, t.Context(), parent, func(body context.Context) error {
+					assertRefusedAtOnce(t, body, reserve(g, plan.Writes("k")))
+					return nil
+				})
+				framework.Wait()
+			})
+		})
+	}
+}
+
+// Each of two running calls makes a call that needs the other's key.
+func TestE17InnerCallsDoNotWaitForEachOthersParents(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGate(t)
+		a, b := reserve(g, plan.Writes("a")), reserve(g, plan.Writes("b"))
+		inA, inB := enter(t, a), enter(t, b)
+		var framework sync.WaitGroup
+		framework.Go(func() { runAt(t, inA, reserve(g, plan.Writes("b")), takes(0)) })
+		synctest.Wait()
+		assertRefusedAtOnce(t, inB, reserve(g, plan.Writes("a")))
+		b.Leave()
+		framework.Wait()
+	})
+}
+
+// The call in the way has its turn, and waits in the domain for the parent, which is in a lane.
+func TestE13AnInnerCallDoesNotWaitForItsParentThroughTheDomain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		domain := exec.In(exec.NewDomain())
+		g := newGate(t, domain)
+		var framework sync.WaitGroup
+		parent := work{class: plan.Writes("a"), body: func(body context.Context) error {
+			framework.Go(func() { runAt(t, t.Context(), reserve(g, plan.Writes("a")), takes(0)) })
+			synctest.Wait()
+			assertRefusedAtOnce(t, body, reserve(g, plan.Writes("a")))
+			return nil
+		}}
+		assert.NoError(t, way(inLane).one(t.Context(), parent, domain))
+		framework.Wait()
+	})
+}
+
+// The wait leads to an unrelated call at first, and to the parent when a call between is cancelled.
+func TestE17AnInnerCallFollowsTheCallsAheadOfIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, start := newGate(t), time.Now()
+		parent := reserve(g, plan.Writes("a"))
+		body := enter(t, parent)
+		enter(t, reserve(g, plan.Writes("x")))
+		cancelled := reserve(g, plan.Writes("x", "y"))
+		first, second := reserve(g, plan.Writes("a", "y", "z")), reserve(g, plan.Writes("z", "k"))
+		var framework sync.WaitGroup
+		framework.Go(func() { assert.Error(t, entersSoon(t, cancelled)) })
+		framework.Go(func() { runAt(t, t.Context(), first, takes(0)) })
+		framework.Go(func() { runAt(t, t.Context(), second, takes(0)) })
+		_, err := reserve(g, plan.Writes("k")).Enter(body)
+		assert.ErrorIs(t, err, exec.ErrBusy)
+		assert.Less(t, time.Since(start), time.Minute)
+		parent.Leave()
+		framework.Wait()
+	})
+}
+
+// The absent call comes only after the parent, and holds up the call that the inner one waits for.
+func TestE17AnInnerCallDoesNotWaitForeverBehindACallThatWaitsForAnAbsentOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGate(t)
+		agent, absent, between := reserve(g, subAgent), reserve(g, plan.Writes("a")), reserve(g, plan.Writes("a", "k"))
+		body := enter(t, agent)
+		var framework sync.WaitGroup
+		framework.Go(func() { runAt(t, t.Context(), between, takes(0)) })
+		_, err := reserve(g, plan.Writes("k")).Enter(body)
+		assert.ErrorIs(t, err, exec.ErrAbsent)
+		agent.Leave()
+		runAt(t, t.Context(), absent, takes(0))
+		framework.Wait()
+	})
+}
+
+// A serial framework starts the second call only after the first, whose inner call conflicts with it.
+func TestE17AnInnerCallDoesNotWaitForeverForAnAbsentOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGate(t)
+		agent, second, third := reserve(g, subAgent), reserve(g, plan.Writes("k")), reserve(g, plan.Writes("b"))
+		_, err := reserve(g, plan.Writes("k")).Enter(enter(t, agent))
+		assert.ErrorIs(t, err, exec.ErrAbsent)
+		runAt(t, t.Context(), reserve(g, plan.Free()), takes(0))
+		agent.Leave()
+		runAt(t, t.Context(), second, takes(0))
+		runAt(t, t.Context(), third, takes(0))
+	})
+}
+
+// The sub-agent has the only permit. Its call waits for one that waits for one that needs the permit.
+func TestE13ACycleThroughAGateDoesNotDeadlock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		group := exec.Group(semaphore.NewWeighted(1), "agent")
+		g := newGate(t, group)
+		var framework sync.WaitGroup
+		agent := work{tool: "agent", class: subAgent, body: func(body context.Context) error {
+			for _, p := range []*exec.Place{g.Reserve("agent", func() plan.Call { return plan.Writes("a") }), reserve(g, plan.Writes("a", "b"))} {
+				framework.Go(func() { runAt(t, ctx, p, takes(0)) })
+			}
+			runAt(t, body, reserve(g, plan.Writes("b")), takes(0))
+			return nil
+		}}
+		assert.NoError(t, way(inLane).one(ctx, agent, group))
+		framework.Wait()
+	})
+}
+
+// callAtSharedGates makes a random call at one of the gates, whose body can make more of them.
+func callAtSharedGates(t *testing.T, ctx context.Context, gates []*exec.Gate, d dice, depth int) {
+	class := pick(d, subAgent, subAgent, plan.Free(), plan.Call{}, plan.Reads("a"), plan.Writes("a"), plan.Writes("b"), plan.Writes("a", "b"))
+	p := pick(d, gates...).Reserve(fmt.Sprint(d.IntN(3)), func() plan.Call { return class })
+	body, err := p.Enter(ctx)
+	if err != nil {
+		isRefusal := errors.Is(err, exec.ErrBusy) || errors.Is(err, exec.ErrUncovered) || errors.Is(err, exec.ErrAbsent)
+		assert.True(t, isRefusal && depth > 0, "at depth %d: %v", depth, err)
+		return
+	}
+	defer p.Leave()
+	d.nap(ctx)
+	var inner sync.WaitGroup
+	for range d.IntN(3 - depth) {
+		own := d.fork()
+		inner.Go(func() { callAtSharedGates(t, body, gates, own, depth+1) })
+	}
+	inner.Wait()
+}
+
+func TestE13CallsOfAnyDepthAtSharedGatesDoNotHang(t *testing.T) {
+	seeds := uint64(100)
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") != "" {
+		seeds = 3000
+	}
+	for seed := range seeds {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				d := newDice(seed)
+				opts := []exec.Option{exec.Group(semaphore.NewWeighted(1), "1"), exec.Group(semaphore.NewWeighted(2), "2")}
+				if d.oneIn(2) {
+					opts = append(opts, exec.In(exec.NewDomain()))
+				}
+				gates := []*exec.Gate{newGate(t, opts...), newGate(t, append(opts, exec.Limit(1+d.IntN(3)))...)}
+				ctx, cancel := context.WithTimeout(t.Context(), 20*time.Hour)
+				defer cancel()
+				var sessions sync.WaitGroup
+				for range 2 + d.IntN(4) {
+					own := d.fork()
+					sessions.Go(func() { callAtSharedGates(t, ctx, gates, own, 0) })
+				}
+				sessions.Wait()
+				assert.Zero(t, exec.WaitsInGraph())
+			})
+		})
+	}
+}
