@@ -64,9 +64,9 @@ func (l *Lane) runLookups(calls []*call) (lookedUp []*call) {
 // lookAhead is how many calls lookUpAgain looks through. All of them would take quadratic time.
 const lookAhead = 64
 
-// lookUpAgain repeats the look-up of c if it must be. The driver waits for that, so it repeats those
-// of the next calls that may start at the same time. It does so once for each call: one that then
-// waits for a place would otherwise repeat its look-up after every sub-agent that ends.
+// lookUpAgain repeats the look-up of c if it must be. The driver waits for that, so it repeats the
+// outdated ones of the next calls that may start at the same time. It leaves those that are only
+// doubtful, which the end of each sub-agent would make it repeat.
 func (l *Lane) lookUpAgain(c *call) {
 	if !l.needsLookup(c) {
 		l.lookUp(c) // the job can still ask for one, for example because its tool was replaced
@@ -76,12 +76,11 @@ func (l *Lane) lookUpAgain(c *call) {
 	later := l.calls[c.Index-l.committed+1:]
 	l.calling(-1, "Admission")
 	for _, other := range later[:min(len(later), lookAhead)] {
-		if other.state != waiting || other.lookedUpEarly || len(together) == l.limit {
+		if other.state != waiting || len(together) == l.limit {
 			continue
 		}
 		_, blocked := l.admission.Blocked(other.Index)
-		if !blocked && l.needsLookup(other) {
-			other.lookedUpEarly = true
+		if !blocked && l.tracker.Lookup(&other.Call) == stale.Outdated {
 			together = append(together, other)
 		}
 	}
