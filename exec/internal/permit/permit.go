@@ -1,12 +1,18 @@
 // Package permit bounds how many calls run at once, without deadlocks.
 //
-// A call runs with up to three permits: one of its group, a place in its [Limiter], and a shared
-// one. It takes them last, when it has its claims, so that it holds none during a longer wait.
+// A call runs with up to three permits: one of its group, one of its [Limiter], and a shared one.
+// It takes them last, when it has its claims, so that it holds none during a longer wait.
 //
 // A running call can make inner calls. It then gives back its shared permit, which each of them
 // needs, and keeps the other two, which is how limits bound sub-agents. Inner calls of its own
-// group borrow its permit, one at a time (pool.go). If kept permits and claims still close a cycle
-// of waits, one call gives way (deadlock.go).
+// group borrow its permit, one at a time. If kept permits and claims still close a cycle of waits,
+// one call gives way.
+//
+//	permit.go    how a call takes its permits, and in which order the calls of a limiter do
+//	pool.go      who holds the permits of a semaphore, and loans
+//	wait.go      what each sleeping call waits for
+//	search.go    which calls are stuck
+//	deadlock.go  which of them gives way
 //
 // Locks are taken in this order: a limiter, the graph of waits, a pool.
 package permit
@@ -22,7 +28,7 @@ import (
 
 // A Limiter bounds the calls that belong to it, and serves those with equal needs in their order.
 type Limiter struct {
-	places Pool
+	pool Pool
 
 	mu sync.Mutex
 	// Only the first call of a line waits at a semaphore. If all did, the scheduler would decide
@@ -36,9 +42,9 @@ type lineKey struct {
 	lender        *slot
 }
 
-// NewLimiter returns a Limiter with n places.
+// NewLimiter returns a Limiter with n permits.
 func NewLimiter(n int) *Limiter {
-	return &Limiter{places: Pool{semaphore: semaphore.NewWeighted(int64(n))}}
+	return &Limiter{pool: Pool{semaphore: semaphore.NewWeighted(int64(n))}}
 }
 
 // Needs says what a call needs in order to run.
@@ -54,10 +60,9 @@ type Needs struct {
 type Call struct {
 	limiter       *Limiter
 	parent        *Call
-	place         slot
+	limit         slot
 	group, shared *slot // nil: no such limit
 	hasClaims     bool  // see Needs.Claims
-	underClaims   bool  // the same for one of the calls above it
 
 	// The lock of the limiter guards these.
 	first  chan struct{} // is closed when the call is the first of its line; nil: it is in no line
@@ -73,10 +78,7 @@ type Call struct {
 // Init prepares a call that holds nothing yet.
 func (c *Call) Init(n Needs) {
 	c.limiter, c.parent, c.hasClaims = n.Limiter, n.Parent, n.Claims
-	c.place.call, c.place.pool = c, &n.Limiter.places
-	if n.Parent != nil {
-		c.underClaims = n.Parent.hasClaims || n.Parent.underClaims
-	}
+	c.limit.call, c.limit.pool = c, &n.Limiter.pool
 	if n.Shared != nil {
 		c.shared = &slot{call: c, pool: n.Shared}
 	}
@@ -95,17 +97,27 @@ func (c *Call) nearestIn(group *Pool) *slot {
 	return nil
 }
 
+// isBelowClaims reports whether a call above c has claims, which it keeps until c has ended.
+func (c *Call) isBelowClaims() bool {
+	for above := c.parent; above != nil; above = above.parent {
+		if above.hasClaims {
+			return true
+		}
+	}
+	return false
+}
+
 // InGroup reports whether the call needs the permit of a group.
 func (c *Call) InGroup() bool { return c.group != nil }
 
 // slots returns the slots of the call, some of which can be nil.
-func (c *Call) slots() [3]*slot { return [3]*slot{c.shared, &c.place, c.group} }
+func (c *Call) slots() [3]*slot { return [3]*slot{c.shared, &c.limit, c.group} }
 
 // Take takes the permits that the call lacks, if they are free. Otherwise it reserves the call's
 // turn and returns false, and Wait or Release must follow.
 func (c *Call) Take() bool {
-	if c.place.held.Load() {
-		// It must not join a line, whose first call may be waiting for this very place.
+	if c.limit.held.Load() {
+		// It must not join a line, whose first call may be waiting for this very permit.
 		return c.shared.try()
 	}
 	l, key := c.limiter, c.lineKey()
@@ -141,7 +153,7 @@ func (c *Call) lineKey() (key lineKey) {
 
 // tryAll takes all permits or none.
 func (c *Call) tryAll() bool {
-	hasAll := c.group.try() && c.place.try() && c.shared.try()
+	hasAll := c.group.try() && c.limit.try() && c.shared.try()
 	if !hasAll {
 		c.releaseSlots()
 	}
@@ -156,7 +168,7 @@ func (c *Call) tryAll() bool {
 // gave way: it must queue for its claims again.
 func (c *Call) Wait(ctx context.Context, releaseClaims func()) (gaveWay bool, err error) {
 	held := &claims{release: releaseClaims}
-	if releaseClaims != nil || c.underClaims {
+	if releaseClaims != nil || c.isBelowClaims() {
 		claimants.Store(c, held)
 		defer claimants.Delete(c)
 	}
@@ -175,9 +187,9 @@ func (c *Call) acquireAll(ctx context.Context, held *claims) error {
 	if first != nil {
 		c.awaitLine(ctx, first, held)
 	}
-	// A place is of use to other groups, and the permit of a group to other limiters. So the call
-	// holds neither while it waits for the other.
-	next, other := &c.place, c.group
+	// The permit of a limiter is of use to other groups, and that of a group to other limiters. So
+	// the call holds neither while it waits for the other.
+	next, other := &c.limit, c.group
 	if other != nil {
 		next, other = other, next
 	}
@@ -207,7 +219,7 @@ func (c *Call) awaitLine(ctx context.Context, first <-chan struct{}, held *claim
 	}
 	ctx, wake := context.WithCancel(ctx)
 	defer wake()
-	c.sleep(&wait{claims: held, wake: wake}, func() {
+	c.sleep(&wait{kind: forPermits, claims: held, wake: wake}, func() {
 		select {
 		case <-first:
 		case <-ctx.Done():

@@ -100,10 +100,10 @@ func running(calls ...*testCall) []int {
 }
 
 func TestCallsGetTheirPermitsInOrder(t *testing.T) {
-	for _, limit := range []string{"places", "group", "shared"} {
+	for _, limit := range []string{"limiter", "group", "shared"} {
 		inBubble(t, func(t *testing.T) {
 			needs := map[string]Needs{
-				"places": {Limiter: NewLimiter(1)},
+				"limiter": {Limiter: NewLimiter(1)},
 				"group":  {Limiter: NewLimiter(9), Group: newPool(1)},
 				"shared": {Limiter: NewLimiter(9), Shared: newPool(1)},
 			}[limit]
@@ -119,10 +119,10 @@ func TestCallsGetTheirPermitsInOrder(t *testing.T) {
 				calls[next].end()
 			}
 			assert.Empty(t, needs.Limiter.lines)
-			places := &needs.Limiter.places
-			assert.Empty(t, places.holders)
-			assert.Zero(t, places.taken)
-			assert.Zero(t, places.sleepers, "or calls would go on searching for deadlocks")
+			pool := &needs.Limiter.pool
+			assert.Empty(t, pool.holders)
+			assert.Zero(t, pool.taken)
+			assert.Zero(t, pool.sleepers, "or calls would go on searching for deadlocks")
 		})
 	}
 }
@@ -160,15 +160,15 @@ func TestACallWithoutASharedPermitPassesThoseThatWaitForOne(t *testing.T) {
 	})
 }
 
-func TestACallHoldsNeitherGroupNorPlaceWhileItWaitsForTheOther(t *testing.T) {
+func TestACallHoldsNeitherGroupNorLimitWhileItWaitsForTheOther(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		l, group := NewLimiter(1), newPool(1)
-		hasPlace := start(t, Needs{Limiter: l})
+		hasLimit := start(t, Needs{Limiter: l})
 		both := start(t, Needs{Limiter: l, Group: group})
 		hasGroup := start(t, Needs{Group: group})
-		assert.Equal(t, []int{0, 2}, running(hasPlace, both, hasGroup))
-		hasPlace.end()
-		assert.EqualValues(t, 1, l.places.free())
+		assert.Equal(t, []int{0, 2}, running(hasLimit, both, hasGroup))
+		hasLimit.end()
+		assert.EqualValues(t, 1, l.pool.free())
 		hasGroup.end()
 		assert.True(t, both.runs.Load())
 	})
@@ -182,7 +182,7 @@ func TestACancelledCallHoldsNothing(t *testing.T) {
 		c.cancel()
 		synctest.Wait()
 		assert.False(t, c.runs.Load())
-		assert.EqualValues(t, 2, needs.Limiter.places.free()+needs.Group.free())
+		assert.EqualValues(t, 2, needs.Limiter.pool.free()+needs.Group.free())
 	})
 }
 

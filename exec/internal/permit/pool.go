@@ -135,37 +135,35 @@ func (s *slot) acquire(ctx context.Context, held *claims) error {
 	if s == nil {
 		return nil
 	}
+	// A sleep ends without the permit if a loan for another slot of the call has woken it.
 	for ctx.Err() == nil {
-		hasPermit := s.sleep(ctx, held)
+		hasPermit := s.tryOrQueue()
 		if hasPermit {
 			return nil
 		}
-		// A loan for another slot of the call has woken it.
+		s.sleepInQueue(ctx, held)
 	}
 	return ctx.Err()
 }
 
-// sleep takes a permit, or waits at the semaphore until it has one or is woken.
-func (s *slot) sleep(ctx context.Context, held *claims) (hasPermit bool) {
+// sleepInQueue waits at the semaphore until the slot has a permit, or until its call is woken.
+func (s *slot) sleepInQueue(ctx context.Context, held *claims) {
 	ctx, wake := context.WithCancel(ctx)
 	defer wake()
-	w := &wait{claims: held, wake: wake}
-	hasPermit = s.tryOrQueue(w)
-	if hasPermit {
-		return true
-	}
 	acquired := false
-	defer func() { hasPermit = s.leaveQueue(acquired) }()
-	s.call.sleepPublished(w, func() {
+	defer func() { s.leaveQueue(acquired) }() // also if a remedy panics in the code of a domain
+	s.call.sleep(&wait{kind: forPermits, claims: held, wake: wake}, func() {
+		if s.held.Load() {
+			return // a loan has come before the wait was published, and has found nobody to wake
+		}
 		err := s.pool.semaphore.Acquire(ctx, 1)
 		acquired = err == nil
 	})
-	return acquired
 }
 
 // tryOrQueue takes a permit, or else counts the slot as a sleeper. It is one step, so that no
 // permit is given back between the failed attempt and the count of those that are taken.
-func (s *slot) tryOrQueue(w *wait) (hasPermit bool) {
+func (s *slot) tryOrQueue() (hasPermit bool) {
 	p := s.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -180,11 +178,10 @@ func (s *slot) tryOrQueue(w *wait) (hasPermit bool) {
 	if s.lender != nil {
 		s.lender.borrowers = append(s.lender.borrowers, s)
 	}
-	s.call.wait.Store(w) // under the lock, so that a lender finds whom to wake
 	return false
 }
 
-func (s *slot) leaveQueue(acquired bool) (hasPermit bool) {
+func (s *slot) leaveQueue(acquired bool) {
 	p := s.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -198,7 +195,6 @@ func (s *slot) leaveQueue(acquired bool) (hasPermit bool) {
 	case acquired:
 		s.hold(nil)
 	}
-	return s.held.Load()
 }
 
 // putBack releases a permit that the call cannot use yet. It keeps one that has ended a deadlock,

@@ -1,29 +1,30 @@
 package permit
 
-import "slices"
+import (
+	"slices"
+	"sync"
+)
+
+// A call is stuck if a call that it has made is stuck, if it waits for a stuck call or for its
+// claims, or if it needs a permit of a pool whose holders are all stuck.
 
 // A node is a call as one search has seen it.
 type node struct {
 	call  *Call
 	wait  *wait // nil: it is not asleep itself
 	needs []need
-	live  bool // all its needs can be met
-
-	// Whether a stuck call waits for it at all, for its claims, and for its permit.
-	blocks, blocksClaims, blocksPool bool
+	live  bool // it is not stuck
 }
 
-func (n *node) waitsForPermits() bool { return n.wait != nil && n.wait.claims != nil }
-
-// A need is met when any one of some calls ends.
+// A need is met when any one of some calls ends. Only that for a permit can have several.
 type need struct {
-	anyOf    []*node
-	slot     *slot // the need is for a permit; nil: for one call
-	isClaims bool  // the need is for the claims of that call
+	of    *node
+	anyOf []*node
+	slot  *slot // nil: the need is not for a permit
 }
 
-func (n need) canBeMet() bool {
-	return slices.ContainsFunc(n.anyOf, func(other *node) bool { return other.live })
+func (n need) isUnmet() bool {
+	return !slices.ContainsFunc(n.anyOf, func(other *node) bool { return other.live })
 }
 
 // A search collects the calls that one call depends on. It runs with the lock of the graph held.
@@ -37,39 +38,46 @@ type search struct {
 	holders map[*Pool][]*node
 }
 
-// findStuck returns the stuck calls that c depends on. That includes c only if it is part of a
-// cycle, since a remedy for a call that merely waits for a deadlock would not end it.
-func findStuck(c *Call) []*node {
+// unmetNeeds returns the needs that keep c stuck, directly or not, and the nearest first.
+func unmetNeeds(c *Call) []need {
 	s := search{nodes: map[*Call]*node{}, holders: map[*Pool][]*node{}}
 	start := s.visit(c)
 	s.markLive()
-	var stuck []*node
-	for todo := []*node{start}; len(todo) > 0; todo = todo[1:] {
-		for _, need := range todo[0].needs {
-			if need.canBeMet() {
-				continue
-			}
-			for _, n := range need.anyOf {
-				n.blocksClaims = n.blocksClaims || need.isClaims
-				n.blocksPool = n.blocksPool || need.slot != nil
-				if !n.blocks {
-					n.blocks = true
-					stuck = append(stuck, n)
-					todo = append(todo, n)
-				}
+	unmet := start.appendUnmet(nil)
+	own := len(unmet)
+	seen, inCycle := map[*node]bool{start: true}, false
+	for i := 0; i < len(unmet); i++ {
+		for _, stuck := range unmet[i].anyOf {
+			inCycle = inCycle || stuck == start
+			if !seen[stuck] {
+				seen[stuck] = true
+				unmet = stuck.appendUnmet(unmet)
 			}
 		}
 	}
-	return stuck
+	if inCycle {
+		return unmet
+	}
+	// A remedy for c would not end the deadlock that it waits for. But c can be the first to see it:
+	// a pool counts as exhausted only from when the first call of a line sleeps at its semaphore.
+	return unmet[own:]
+}
+
+func (n *node) appendUnmet(unmet []need) []need {
+	for _, need := range n.needs {
+		if need.isUnmet() {
+			unmet = append(unmet, need)
+		}
+	}
+	return unmet
 }
 
 // markLive finds the calls that will end if nobody intervenes.
 func (s *search) markLive() {
-	isOpen := func(n need) bool { return !n.canBeMet() }
 	for changed := true; changed; {
 		changed = false
 		for _, n := range s.order {
-			if !n.live && !slices.ContainsFunc(n.needs, isOpen) {
+			if !n.live && !slices.ContainsFunc(n.needs, need.isUnmet) {
 				n.live, changed = true, true
 			}
 		}
@@ -83,34 +91,37 @@ func (s *search) visit(c *Call) *node {
 	n := &node{call: c, wait: c.wait.Load()}
 	s.nodes[c] = n
 	for inner := range c.below {
-		n.needs = append(n.needs, s.needFor(inner, false))
+		s.needCall(n, inner)
 	}
 	switch {
-	case n.wait == nil:
-	case n.wait.behind != nil:
-		n.needs = append(n.needs, s.needFor(n.wait.behind, false))
-	case n.wait.ahead != nil:
+	case n.wait.is(forCall):
+		s.needCall(n, n.wait.other)
+	case n.wait.is(forClaims):
 		for _, holder := range holdersOfClaims(n.wait.ahead) {
-			n.needs = append(n.needs, s.needFor(holder, true))
+			s.needCall(n, holder)
 		}
-	default:
-		// It needs all its permits, wherever it sleeps now.
-		for _, slot := range c.slots() {
-			if !slot.isBlocked() {
-				continue
-			}
-			holders := s.holdersOf(slot.pool)
-			if len(holders) > 0 {
-				n.needs = append(n.needs, need{anyOf: holders, slot: slot})
-			}
+	case n.wait.is(forPermits):
+		for _, slot := range c.slots() { // it needs all of them, wherever it sleeps now
+			s.needPermit(n, slot)
 		}
 	}
 	s.order = append(s.order, n)
 	return n
 }
 
-func (s *search) needFor(c *Call, isClaims bool) need {
-	return need{anyOf: []*node{s.visit(c)}, isClaims: isClaims}
+func (s *search) needCall(n *node, c *Call) {
+	other := s.visit(c)
+	n.needs = append(n.needs, need{of: n, anyOf: []*node{other}})
+}
+
+func (s *search) needPermit(n *node, slot *slot) {
+	if !slot.isBlocked() {
+		return
+	}
+	holders := s.holdersOf(slot.pool)
+	if len(holders) > 0 {
+		n.needs = append(n.needs, need{of: n, anyOf: holders, slot: slot})
+	}
 }
 
 // holdersOf returns the holders of a pool if it is exhausted.
@@ -128,6 +139,10 @@ func (s *search) holdersOf(p *Pool) []*node {
 	return holders
 }
 
+// claimants has the calls that wait for permits with claims, their own or those of a call above
+// them. It maps a *Call to its *claims.
+var claimants sync.Map
+
 // holdersOfClaims returns the calls whose claims a call waits for, or may wait for.
 //
 // The way back from a call of another process can lead to any claim here. It can only close a cycle
@@ -139,7 +154,7 @@ func holdersOfClaims(ahead Ahead) []*Call {
 	}
 	for key, value := range claimants.Range {
 		c, held := key.(*Call), value.(*claims)
-		if c.underClaims || held.canGiveUp() {
+		if c.isBelowClaims() || held.canGiveUp() {
 			holders = append(holders, c)
 		}
 	}
