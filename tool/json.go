@@ -26,7 +26,7 @@ func checkJSON(raw []byte) error {
 	if err := syntaxError(raw); err != nil {
 		return err
 	}
-	d := decoder(raw)
+	d := decoder(raw, lenient...) // it need not check the names again
 	for values := 0; values <= maxValues; {
 		token, err := d.ReadToken()
 		if err != nil { // the end, as the JSON is valid

@@ -140,7 +140,7 @@ func (noLoader) Load(url string) (any, error) {
 
 // violations returns everything that is wrong with arguments, one line each, in a stable order.
 func violations(schemas []*jsonschema.Schema, raw json.RawMessage) []string {
-	doc := document(decoder(raw))
+	doc := document(decoder(raw, lenient...))
 	for _, s := range schemas {
 		err := s.Validate(doc)
 		if err == nil {

@@ -18,7 +18,11 @@ type binding struct {
 }
 
 func bindingOf(c *Invocation) binding {
-	return binding{tool: c.Tool, written: c.Call.Arguments, arguments: string(c.Arguments)}
+	b := binding{tool: c.Tool, written: c.Call.Arguments, arguments: c.Call.Arguments}
+	if string(c.Arguments) != b.written { // spares a copy of arguments that needed no repair
+		b.arguments = string(c.Arguments)
+	}
+	return b
 }
 
 // isUnchanged reports whether c still describes the call that the body would run. Claims and
@@ -29,6 +33,7 @@ func (j *job) isUnchanged(c *Invocation) bool {
 	}
 	sameTool := c.Tool == j.binding.tool && c.Call.Name == j.name
 	sameWritten := canonical.Equal(c.Call.Arguments, j.binding.written)
-	sameArguments := canonical.Equal(string(c.Arguments), j.binding.arguments)
+	sameBytes := string(c.Arguments) == j.binding.arguments // makes no copy, unlike the next line
+	sameArguments := sameBytes || canonical.Equal(string(c.Arguments), j.binding.arguments)
 	return sameTool && sameWritten && sameArguments
 }
