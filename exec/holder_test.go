@@ -129,6 +129,18 @@ func TestASlowObserverStarvesNoCall(t *testing.T) {
 	})
 }
 
+// The last look-up of each call ends while the other one joins the queue.
+func TestASlowDomainStarvesNoCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		read := work{body: takes(0), lookup: func(ctx context.Context) (plan.Call, error) {
+			return plan.Reads("k"), sleep(ctx, time.Millisecond)
+		}}
+		assert.NoError(t, errors.Join(inLane(ctx, []work{read, read}, exec.In(slowEnqueue{exec.NewDomain()}))...))
+	})
+}
+
 // When the call has a place at last, another lane has taken the group's permit.
 func TestE16ACallGivesAPlaceBackIfItsGroupIsFull(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
