@@ -3,7 +3,9 @@ package tooltest
 import (
 	"encoding/json"
 	"maps"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"pgregory.net/rapid"
@@ -133,7 +135,26 @@ func (g *generator) value(s schema, depth int) any {
 	case "null":
 		return nil
 	}
-	return g.text()
+	return g.textMatching(s)
+}
+
+// textMatching returns a word, unless the schema has a pattern that wants something else, as that
+// of a field with the JSON option "string" does. It makes no text from the pattern itself, because
+// that could be a path beyond the world or a huge number.
+func (g *generator) textMatching(s schema) string {
+	word := g.text()
+	pattern, hasPattern := s["pattern"].(string)
+	if !hasPattern {
+		return word
+	}
+	matching := filter([]string{word, strconv.Quote(word), "1", "2", "true", "false"}, func(text string) bool {
+		matches, _ := regexp.MatchString(pattern, text) // A pattern that Go lacks matches nothing.
+		return matches
+	})
+	if len(matching) == 0 || matching[0] == word {
+		return word
+	}
+	return rapid.SampledFrom(matching).Draw(g.T, "text")
 }
 
 func (g *generator) object(s schema, depth int) any {

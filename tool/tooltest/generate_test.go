@@ -19,6 +19,9 @@ func TestArgumentsSatisfyTheirSchema(t *testing.T) {
 			"properties": {
 				"name":  {"type": "string"},
 				"when":  {"type": "string", "pattern": "^2026-"},
+				"id":    {"type": "string", "pattern": "^(0|-?[1-9][0-9]*)$"},
+				"flag":  {"type": "string", "pattern": "^(true|false)$"},
+				"quote": {"type": "string", "pattern": "^\".*\"$"},
 				"mode":  {"enum": ["fast", 3, null]},
 				"fixed": {"const": {"a": 1}},
 				"count": {"type": "integer", "minimum": 5, "maximum": 6},
@@ -28,7 +31,7 @@ func TestArgumentsSatisfyTheirSchema(t *testing.T) {
 				"map":   {"type": "object", "additionalProperties": {"type": "boolean"}},
 				"tree":  {"$ref": "#/$defs/tree"}
 			},
-			"required": ["name", "when", "mode", "fixed", "count", "below", "maybe", "list", "map", "tree"],
+			"required": ["name", "when", "id", "flag", "quote", "mode", "fixed", "count", "below", "maybe", "list", "map", "tree"],
 			"additionalProperties": false,
 			"$defs": {"tree": {"type": "object", "properties": {"children": {"type": "array", "items": {"$ref": "#/$defs/tree"}}}}}
 		}`),
