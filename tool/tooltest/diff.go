@@ -61,14 +61,19 @@ func diffMembers(path, record string, before, after map[string]json.RawMessage) 
 			continue
 		}
 		c := change{path: path + "/" + name, record: record}
-		if inA, inB := rawMembers(a), rawMembers(b); inA != nil && inB != nil {
-			changes = append(changes, diffMembers(c.path, record, inA, inB)...)
-			continue
+		inA, inB := rawMembers(a), rawMembers(b)
+		if inA != nil && inB != nil {
+			inner := diffMembers(c.path, record, inA, inB)
+			if len(inner) > 0 {
+				changes = append(changes, inner...)
+				continue
+			}
 		}
 		c.before, c.after = canonical(a), canonical(b)
-		if c.before != c.after {
-			changes = append(changes, c)
+		if c.before == c.after { // Only the spelling differs, or the order of members.
+			c.before, c.after = string(a), string(b)
 		}
+		changes = append(changes, c)
 	}
 	return changes
 }

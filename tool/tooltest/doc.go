@@ -33,13 +33,15 @@
 // # What it tries
 //
 //  1. It runs the examples. For a tool without one, it makes up arguments from the tool's schema.
-//  2. It runs up to 100 variations for each tool. They add or omit optional arguments, spell a
+//  2. It runs up to 80 variations for each tool. They add or omit optional arguments, spell a
 //     value differently, or replace it with a similar one from the other examples, from their
 //     results or from the state. A test without any examples keeps to its Words and Values.
-//  3. It fits arguments together, with up to 6,000 calls for a tool. If another order gives a new
+//  3. It fits arguments together, with up to 4,000 calls for a tool. If another order gives an
 //     error, it tries the values that stand near that order in the state or in results, such as its
 //     items, and goes on while the error changes. Lists are cut to one item for this.
-//  4. It tries pairs of these calls that may overlap, within the budget of [World.Pairs].
+//  4. It tries pairs of these calls that may overlap, within the budget of [World.Pairs]. The calls
+//     that leave the lowest and the highest value of a number, such as a balance, are paired with
+//     those that name its record.
 //  5. For each tool that changes the state, it runs up to 8 calls concurrently, 20 times. The
 //     bodies start at the same instant, and yield the processor whenever they use their context.
 //     That finds stores that do not survive concurrent use, such as one file for all records.
@@ -54,14 +56,14 @@
 //
 // A case needs an example of its own if it takes a value that is in neither the state nor a result,
 // such as a large amount, or a list of several items that fit. So does one with three arguments
-// that must fit, if the tool gives the same error for each. [Check] logs which tools have changed
-// few records. A state that takes several calls to reach, such as two cancelled orders, is seldom
-// tried. Put such records into the fresh world. A special record needs an example that reads it if
-// its name is a long number or several words and looks unlike the others.
+// that must fit, if the tool gives the same error for each. A state that takes several calls to
+// reach, such as two cancelled orders, is seldom tried. Put such records into the fresh world. A
+// special record needs an example that reads it if its name is a long number or several words and
+// looks unlike the others.
 //
-// The log does not point at every miss. It can pass over a read that changes the result only for
-// some values, and a call that writes and then fails, if several of its arguments must fit. Give
-// such a call an example.
+// The log of [Check] points at the tools that are likely to hide a mistake, but not at every one.
+// A read that changes the result only for some values can escape both the test and its log, if the
+// arguments do not name the record that is read.
 //
 // Some calls give the same results in either order, and go wrong only if they overlap at the wrong
 // instant. If that instant is a few instructions long, finding it takes luck. Run the test with

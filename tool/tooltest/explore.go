@@ -16,7 +16,6 @@ const (
 	maxExamples   = 20
 	maxInvented   = 2 // made-up calls that stand in for examples
 	maxVariations = 80
-	maxFollowUps  = 20
 )
 
 // explore runs the examples and their variations, to learn which calls are worth combining.
@@ -38,14 +37,13 @@ func (c *checker[W]) explore(t rapid.TB) {
 		// Such a test can rely on Words to keep the tools away from other things.
 		v.vocabulary.focusOnGiven()
 	}
-	c.probeVariations(t, seeds, c.scaled(maxVariations), v.calls)
+	c.probeVariations(t, v, seeds)
 	if len(examples) > 0 {
-		c.readResults(v.vocabulary)
+		v.vocabulary.learn(c.probes)
 		c.source.varier, c.source.forms = v, map[tool.Call]*form{}
 		for _, tested := range c.source.tools {
 			c.fitArguments(t, tested, seeds)
 		}
-		c.followChanges(t, v, seeds)
 	}
 	c.probes = withoutNonsense(c.probes, c.freshState)
 	sortByNovelty(c.probes)
@@ -63,102 +61,35 @@ func (c *checker[W]) explore(t rapid.TB) {
 	}
 }
 
-// readResults adds what the digest may leave out because it never changes, such as a catalogue.
-func (c *checker[W]) readResults(v *vocabulary) {
-	var results []string
-	for _, p := range c.probes {
-		if p.works() && !p.writes() {
-			results = append(results, p.result.content)
-		}
-	}
-	for _, text := range distinct(results) {
-		v.read(text)
-	}
-}
-
 // fitArguments probes calls of a tool in which several arguments differ from an example.
 func (c *checker[W]) fitArguments(t rapid.TB, tested *tool.Tool, seeds []tool.Call) {
-	// Most of these calls fail, and the variations have already shown what errors change.
-	isOwn := func(p *probe) bool { return p.call.Name == tested.Name }
-	own := filter(c.probes, isOwn)
-	errorsWrite := slices.ContainsFunc(own, func(p *probe) bool { return p.result.failed && p.writes() })
-	pr := &prober[W]{checker: c, t: t, watched: seeds, trustErrors: !errorsWrite}
+	pr := &prober[W]{checker: c, t: t, watched: seeds}
 	defer pr.close()
-
-	f := fitter{run: pr.next, known: map[tool.Call]*probe{}, budget: c.scaled(fitBudget)}
-	for _, p := range own {
-		f.known[p.call] = p
-	}
 	var forms []*form
 	for _, seed := range callsOf(tested, seeds) {
 		forms = append(forms, c.source.form(seed))
 	}
-	c.addProbes(f.search(forms))
-}
-
-// followChanges tries the names of things that have changed and that no call names yet, such as a
-// new backup file or an account for fees.
-func (c *checker[W]) followChanges(t rapid.TB, v varier, seeds []tool.Call) {
-	var changed, named []string
-	for _, p := range c.probes {
-		changed = append(changed, wordsOfChanges(p)...)
-		named = append(named, p.named...)
-	}
-	isNamed := setOf(named)
-	unnamed := filter(distinct(changed), func(word string) bool { return !isNamed[word] })
-	choices := func(argument, value string) []string {
-		return v.vocabulary.anyOf(unnamed, argument, value)
-	}
-	vary := func(tested *tool.Tool, seeds []tool.Call) []tool.Call {
-		var lists [][]tool.Call
-		for _, seed := range callsOf(tested, seeds) {
-			lists = append(lists, v.form(seed, choices).variations())
-		}
-		return distinct(interleave(lists))
-	}
-	c.probeVariations(t, seeds, c.scaled(maxFollowUps), vary)
+	f := newFitter(pr.next, c.probes, c.scaled(fitBudget))
+	isKnown := setOf(c.probes)
+	c.addProbes(filter(f.search(forms), func(p *probe) bool { return !isKnown[p] }))
 }
 
 func callsOf(tested *tool.Tool, calls []tool.Call) []tool.Call {
 	return filter(calls, func(call tool.Call) bool { return call.Name == tested.Name })
 }
 
-// probeVariations probes up to limit variations for each tool that have not been tried.
-func (c *checker[W]) probeVariations(
-	t rapid.TB, seeds []tool.Call, limit int, vary func(*tool.Tool, []tool.Call) []tool.Call,
-) {
+// probeVariations probes calls in which one argument differs from an example.
+func (c *checker[W]) probeVariations(t rapid.TB, v varier, seeds []tool.Call) {
 	tried := map[tool.Call]bool{}
 	for _, p := range c.probes {
 		tried[p.call] = true
 	}
 	var lists [][]tool.Call
 	for _, tested := range c.source.tools {
-		untried := filter(vary(tested, seeds), func(call tool.Call) bool { return !tried[call] })
-		lists = append(lists, c.choose(t, untried, limit))
+		untried := filter(v.calls(tested, seeds), func(call tool.Call) bool { return !tried[call] })
+		lists = append(lists, first(c.scaled(maxVariations), untried))
 	}
 	c.addProbes(c.probe(t, interleave(lists), seeds))
-}
-
-// choose returns at most limit calls. It keeps half of the places for calls with different claims,
-// so that a tool with many arguments still reaches many records.
-func (c *checker[W]) choose(t rapid.TB, calls []tool.Call, limit int) []tool.Call {
-	if len(calls) <= limit {
-		return calls
-	}
-	w := c.open(t)
-	defer w.close()
-	var novel, others []tool.Call
-	seen := map[string]bool{}
-	for i, class := range w.classify(first(5*limit, calls)...) {
-		key := fmt.Sprint(class)
-		if seen[key] {
-			others = append(others, calls[i])
-		} else {
-			novel = append(novel, calls[i])
-		}
-		seen[key] = true
-	}
-	return first(limit, interleave([][]tool.Call{novel, others}))
 }
 
 // withoutNonsense drops the failed calls with an argument that means nothing in this world, such
@@ -282,18 +213,12 @@ func (c *checker[W]) noteUnclaimed(w *instance, calls []tool.Call) {
 }
 
 // sortByNovelty moves the probes that repeat an earlier one to the end, where a budget cuts first.
-// A call that changes more or less than its tool usually does comes early.
 func sortByNovelty(probes []*probe) {
 	count := map[string]int{}
-	alike := map[*probe]int{}
 	for _, p := range probes {
 		kind := p.kind()
 		p.repeats = count[kind]
 		count[kind]++
-
-		size := fmt.Sprint(p.call.Name, p.result.failed, len(p.changes), p.repeats)
-		alike[p] = count[size]
-		count[size]++
 	}
-	slices.SortStableFunc(probes, func(a, b *probe) int { return cmp.Or(a.repeats-b.repeats, alike[a]-alike[b]) })
+	slices.SortStableFunc(probes, func(a, b *probe) int { return a.repeats - b.repeats })
 }

@@ -11,9 +11,9 @@ import (
 
 // A form is a call whose arguments can be filled with other values.
 type form struct {
-	name       string
+	original   tool.Call
 	arguments  any // decoded
-	slots      []slot
+	slots      []*slot
 	vocabulary *vocabulary
 }
 
@@ -26,10 +26,13 @@ type slot struct {
 	set     func(value any)
 }
 
+// values has other values for some slots of a form.
+type values map[*slot]string
+
 // form gives a slot to each value for which there are choices. It keeps only the first item of each
 // list, because fewer values are easier to fit.
-func (v varier) form(call tool.Call, choicesFor func(argument, value string) []string) *form {
-	f := &form{name: call.Name, arguments: decode(call.Arguments), vocabulary: v.vocabulary}
+func (v varier) form(call tool.Call) *form {
+	f := &form{original: call, arguments: decode(call.Arguments), vocabulary: v.vocabulary}
 	var visit func(name string, value any, set func(any))
 	visit = func(name string, value any, set func(any)) {
 		given := v.values[name]
@@ -37,7 +40,7 @@ func (v varier) form(call tool.Call, choicesFor func(argument, value string) []s
 		case string, json.Number:
 			choices := scalarsIn(decode(encode(given)))
 			if len(given) == 0 {
-				choices = choicesFor(name, fmt.Sprint(value))
+				choices = v.vocabulary.sameKind(name, fmt.Sprint(value))
 			}
 			f.addSlot(value, choices, set)
 		case map[string]any:
@@ -67,7 +70,7 @@ func (f *form) addSlot(value any, choices []string, set func(any)) {
 	}
 	text := fmt.Sprint(value)
 	column := filter(choices, func(choice string) bool { return f.vocabulary.inOneColumn(text, choice) })
-	f.slots = append(f.slots, slot{text, numeric, choices, setOf(column), set})
+	f.slots = append(f.slots, &slot{text, numeric, choices, setOf(column), set})
 }
 
 // scalarsIn returns the texts and numbers in a decoded value.
@@ -88,43 +91,33 @@ func scalarsIn(value any) []string {
 	return texts
 }
 
-// values returns those of the original call.
-func (f *form) values() []string {
-	values := make([]string, len(f.slots))
+func (f *form) originalValues() []string {
+	texts := make([]string, len(f.slots))
 	for i, s := range f.slots {
-		values[i] = s.value
+		texts[i] = s.value
 	}
-	return values
+	return texts
 }
 
-// call returns the call with one value for each slot.
-func (f *form) call(values []string) tool.Call {
-	for i, s := range f.slots {
+// call returns the original call with some values replaced.
+func (f *form) call(changed values) tool.Call {
+	for _, s := range f.slots {
+		value, isChanged := changed[s]
+		if !isChanged {
+			value = s.value
+		}
 		if s.numeric {
-			s.set(json.Number(values[i]))
+			s.set(json.Number(value))
 		} else {
-			s.set(values[i])
+			s.set(value)
 		}
 	}
-	return tool.Call{Name: f.name, Arguments: encode(f.arguments)}
+	return tool.Call{Name: f.original.Name, Arguments: encode(f.arguments)}
 }
 
-// variations returns the calls in which one slot has another value.
-func (f *form) variations() []tool.Call {
-	lists := make([][]tool.Call, len(f.slots))
-	for i, s := range f.slots {
-		values := f.values()
-		for _, choice := range s.choices {
-			values[i] = choice
-			lists[i] = append(lists[i], f.call(values))
-		}
-	}
-	return interleave(lists)
-}
-
-// nearest returns the choices for a slot, first those that stand nearest to the anchors.
-func (f *form) nearest(slot int, anchors ...string) []string {
-	choices := slices.Clone(f.slots[slot].choices)
+// nearest returns some choices for a slot, first those that stand nearest to the anchors.
+func (f *form) nearest(s *slot, anchors ...string) []string {
+	choices := slices.Clone(s.choices)
 	scores := map[string]float64{}
 	for _, choice := range choices {
 		for _, anchor := range anchors {
@@ -132,23 +125,33 @@ func (f *form) nearest(slot int, anchors ...string) []string {
 		}
 	}
 	slices.SortStableFunc(choices, func(a, b string) int { return cmp.Compare(scores[b], scores[a]) })
-	// The ids of all tables can look alike, so those from the same column get every second place.
-	column := filter(choices, func(choice string) bool { return f.slots[slot].column[choice] })
-	return distinct(interleave([][]string{column, choices}))
+	// The ids of all tables can look alike, so those from the same column get a share of the places.
+	// So do the names of changed records, which can be far from everything.
+	column := filter(choices, func(choice string) bool { return s.column[choice] })
+	changed := filter(choices, func(choice string) bool { return f.vocabulary.changed[choice] })
+	ordered := distinct(interleave([][]string{column, choices, changed}))
+	return first(maxLikely, ordered)
 }
 
-// partner returns the one among other slots whose original value stands nearest to that of a slot.
-func (f *form) partner(slot int, others []int) int {
-	nearness := func(other int) float64 {
-		return f.vocabulary.layout.nearness(f.slots[other].value, f.slots[slot].value)
+// partner returns the changed slot whose original value leads soonest to that of s.
+func (f *form) partner(s *slot, changed values) *slot {
+	others := filter(f.slots, func(other *slot) bool {
+		_, isChanged := changed[other]
+		return isChanged
+	})
+	nearness := f.vocabulary.layout.nearness
+	rivals := func(other *slot) int {
+		own := nearness(other.value, s.value)
+		isRival := func(choice string) bool { return nearness(other.value, choice) >= own }
+		return len(filter(s.choices, isRival))
 	}
-	return slices.MaxFunc(others, func(a, b int) int { return cmp.Compare(nearness(a), nearness(b)) })
+	return slices.MinFunc(others, func(a, b *slot) int { return rivals(a) - rivals(b) })
 }
 
 // form returns the form of a call with all values of the same kinds.
 func (s *source) form(call tool.Call) *form {
 	if s.forms[call] == nil {
-		s.forms[call] = s.varier.form(call, s.varier.vocabulary.sameKind)
+		s.forms[call] = s.varier.form(call)
 	}
 	return s.forms[call]
 }

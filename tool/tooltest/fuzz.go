@@ -51,21 +51,20 @@ func (s *source) forFuzzing() *rapid.Generator[message] {
 // fit together and the calls often share something.
 func (s *source) refill(t *rapid.T, call tool.Call, anchor string) tool.Call {
 	f := s.form(call)
-	values := f.values()
+	changed := values{}
 	anchors := []string{anchor}
-	for slot := range values {
+	for _, slot := range f.slots {
 		// This is how many of the nearest values are candidates. Zero keeps the call's own.
 		reach := rapid.SampledFrom([]int{1, 2, 1, 2, 2, 0, maxLikely}).Draw(t, "reach")
 		if reach == 0 {
 			continue
 		}
 		choices := f.nearest(slot, anchors...)
-		column := f.slots[slot].column
-		if len(column) > 0 && reach < maxLikely {
-			choices = filter(choices, func(choice string) bool { return column[choice] })
+		if len(slot.column) > 0 && reach < maxLikely {
+			choices = filter(choices, func(choice string) bool { return slot.column[choice] })
 		}
-		values[slot] = rapid.SampledFrom(first(reach, choices)).Draw(t, "value")
-		anchors = append(anchors, values[slot])
+		changed[slot] = rapid.SampledFrom(first(reach, choices)).Draw(t, "value")
+		anchors = append(anchors, changed[slot])
 	}
-	return f.call(values)
+	return f.call(changed)
 }

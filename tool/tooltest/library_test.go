@@ -26,6 +26,7 @@ import (
 type library struct {
 	mu   sync.Mutex
 	rows map[string]row // by table/id
+	late bool           // see branch
 }
 
 type row map[string]string
@@ -40,6 +41,7 @@ type branch struct {
 	id     func(table string, n int) string
 	digest func(rows map[string]row) string
 	terse  bool // All errors are the same.
+	late   bool // A call that empties a deposit then fails.
 }
 
 var (
@@ -59,6 +61,7 @@ var (
 	}
 
 	terse = branch{id: prefixed, digest: keyValue.digest, terse: true}
+	late  = branch{id: prefixed, digest: keyValue.digest, late: true}
 )
 
 func prefixed(table string, n int) string {
@@ -81,7 +84,7 @@ func (b branch) open() (*library, error) {
 	last := b.id("members", memberCount-1)
 	add("members", memberCount-1, row{"town": "Leeds", "deposit": "low"})
 	add("accounts", loanCount-1, row{"member": last, "kind": "deposit"})
-	return &library{rows: rows}, nil
+	return &library{rows: rows, late: b.late}, nil
 }
 
 func (l *library) run(name string, in arguments) (string, error) {
@@ -113,6 +116,9 @@ func (l *library) run(name string, in arguments) (string, error) {
 	}
 	if account["kind"] == "deposit" && name == "report_lost" {
 		member["deposit"] = "empty"
+		if l.late {
+			return "", errors.New("the deposit does not cover the copy")
+		}
 	}
 	loan["status"] = name
 	return "done", nil
@@ -134,13 +140,18 @@ var libraryDeclarations = []declaration{
 var (
 	hiddenWrite = mistake{"three arguments must fit for a write", "report_lost", writesLoan,
 		`report_lost also claim plan.Writes(Tree)?\("members`}
-	hiddenRead = mistake{"three arguments must fit for a read", "renew", writesLoan,
+	failingWrite = mistake{"a call writes and then fails", "report_lost", writesLoan, hiddenWrite.advice}
+	hiddenRead   = mistake{"three arguments must fit for a read", "renew", writesLoan,
 		`renew also claim plan.Reads\("members/`}
 )
 
 func (b branch) setUp(random *rand.Rand, m mistake) (tooltest.World[*library], func(*library) ([]*tool.Tool, error)) {
+	declarations := libraryDeclarations
+	if b.late { // So only a reader can show the write.
+		declarations = []declaration{declarations[0], declarations[3]}
+	}
 	var current *library
-	tools, err := toolsOf(libraryDeclarations, m, func(_ context.Context, name string, in arguments) (string, error) {
+	tools, err := toolsOf(declarations, m, func(_ context.Context, name string, in arguments) (string, error) {
 		answer, err := current.run(name, in)
 		if err != nil && b.terse {
 			err = errors.New("refused")
@@ -150,7 +161,7 @@ func (b branch) setUp(random *rand.Rand, m mistake) (tooltest.World[*library], f
 	world := tooltest.World[*library]{
 		New:    b.open,
 		Digest: func(l *library) (string, error) { return b.digest(l.rows), nil },
-		Examples: examplesOf(libraryDeclarations, func() map[string]any {
+		Examples: examplesOf(declarations, func() map[string]any {
 			n := random.IntN(loanCount - 2)
 			return map[string]any{
 				"id": b.id("members", n/2), "loan": b.id("loans", n), "copy": b.id("copies", 2*n), "account": b.id("accounts", n),
@@ -171,6 +182,7 @@ func (b branch) check(t testing.TB, random *rand.Rand, m mistake) {
 func TestFindsArgumentsThatFitTogether(t *testing.T) {
 	assert.Equal(t, 1, timesFound(t, keyValue.check, hiddenWrite, 1))
 	assert.Equal(t, 1, timesFound(t, relational.check, hiddenRead, 1))
+	assert.Equal(t, 1, timesFound(t, late.check, failingWrite, 1))
 }
 
 func TestTheLogNamesTheToolThatHidesAMistake(t *testing.T) {

@@ -23,16 +23,29 @@ func setOf[E comparable](list []E) map[E]bool {
 }
 
 // distinct returns the first occurrence of each element.
-func distinct[E comparable](list []E) []E {
+func distinct[E comparable](list []E) []E { return distinctBy(list, func(e E) E { return e }) }
+
+// distinctBy returns the first element with each key.
+func distinctBy[E any, K comparable](list []E, key func(E) K) []E {
 	var kept []E
-	seen := map[E]bool{}
+	seen := map[K]bool{}
 	for _, e := range list {
-		if !seen[e] {
-			seen[e] = true
+		k := key(e)
+		if !seen[k] {
+			seen[k] = true
 			kept = append(kept, e)
 		}
 	}
 	return kept
+}
+
+// mostFrequent returns the element that occurs most often in a list that is not empty.
+func mostFrequent[E comparable](list []E) E {
+	count := map[E]int{}
+	for _, e := range list {
+		count[e]++
+	}
+	return slices.MaxFunc(list, func(a, b E) int { return count[a] - count[b] })
 }
 
 // interleave returns the first element of each list, then the second of each, and so on. A budget

@@ -54,12 +54,7 @@ func sortByRarity(probes []*probe) {
 // relatedReaders returns, for each writer, some readers that may overlap it and name something near
 // its changes. Rare words come first, because ids are rare and the names of fields are not.
 func relatedReaders(writers, readers []*probe) map[*probe][]*probe {
-	namedBy := map[string][]*probe{}
-	for _, p := range readers {
-		for _, word := range p.named {
-			namedBy[word] = append(namedBy[word], p)
-		}
-	}
+	namedBy := byNamedWord(readers)
 	frequency := frequencies(writers)
 	related := map[*probe][]*probe{}
 	for _, writer := range writers {
@@ -77,6 +72,17 @@ func relatedReaders(writers, readers []*probe) map[*probe][]*probe {
 		related[writer] = likely
 	}
 	return related
+}
+
+// byNamedWord returns the probes that have each word in their arguments.
+func byNamedWord(probes []*probe) map[string][]*probe {
+	namedBy := map[string][]*probe{}
+	for _, p := range probes {
+		for _, word := range p.named {
+			namedBy[word] = append(namedBy[word], p)
+		}
+	}
+	return namedBy
 }
 
 // screen finds a reader that the writer disturbs, by halving their list.

@@ -108,6 +108,8 @@ func TestPlantedMistakes(t *testing.T) {
 		expect("keys/"+m.name, keyValue.check, m, *slowSeeds, *slowSeeds)
 		expect("rows/"+m.name, relational.check, m, *slowSeeds, *slowSeeds)
 	}
+	expect("keys/"+failingWrite.name, late.check, failingWrite, *slowSeeds, *slowSeeds)
+	expect("direct/"+hiddenLimit.name, canteenFixture, hiddenLimit, *seeds, *seeds)
 	expect("terse/Check", terse.check, hiddenWrite, 1, 0)
 	expect("terse/Property", terse.fuzz, hiddenWrite, 1, 1)
 	expect("right/keys", keyValue.check, mistake{}, *slowSeeds, 0)

@@ -70,9 +70,6 @@ type prober[W any] struct {
 	*checker[W]
 	t rapid.TB
 
-	// trustErrors saves the digest after a call that has failed.
-	trustErrors bool
-
 	// A call that changes the classification of a watched call is a suspect.
 	watched []tool.Call
 	before  []plan.Call
@@ -104,13 +101,11 @@ func (pr *prober[W]) next(call tool.Call) *probe {
 	p.result = w.runAlone(call)
 	pr.ran = append(pr.ran, call)
 	pr.noteUnclaimed(w, pr.ran)
-	if !p.result.failed || !pr.trustErrors {
-		state := w.state()
-		p.changes = diff(pr.freshState, state)
-		if p.writes() {
-			p.state = state
-			pr.noteSuspects(p)
-		}
+	state := w.state()
+	p.changes = diff(pr.freshState, state)
+	if p.writes() {
+		p.state = state
+		pr.noteSuspects(p)
 	}
 	p.named = wordsOf(strings.Join(p.texts(), " "))
 	p.words = wordsOfProbe(p)

@@ -16,13 +16,7 @@ const fewRecords = 3
 func (c *checker[W]) logReach(t rapid.TB) {
 	t.Helper()
 	working := filter(c.probes, (*probe).works)
-	ids := map[string]bool{}
-	for _, p := range working {
-		for _, claim := range p.class.Claims {
-			name := path.Base(claim.Key)
-			ids[name] = ids[name] || !claim.Tree && slices.Contains(p.named, name)
-		}
-	}
+	ids := claimedIDs(working)
 	for _, tested := range c.source.tools {
 		own := filter(working, func(p *probe) bool { return p.call.Name == tested.Name })
 		tables := changedRecords(own, ids)
@@ -47,6 +41,45 @@ func (c *checker[W]) logReach(t rapid.TB) {
 	}
 }
 
+// An idSet has the arguments of which working calls make keys.
+type idSet map[string]bool
+
+func claimedIDs(probes []*probe) idSet {
+	ids := idSet{}
+	for _, p := range filter(probes, (*probe).works) {
+		for _, claim := range p.class.Claims {
+			name := path.Base(claim.Key)
+			ids[name] = ids[name] || !claim.Tree && slices.Contains(p.named, name)
+		}
+	}
+	return ids
+}
+
+// has also accepts a name that looks like an id, but no mere number, which can be an index.
+func (ids idSet) has(name string) bool {
+	return ids[name] || strings.ContainsAny(name, digits) && !isDigits(name)
+}
+
+// logExposures names the tools that may read a record without claiming it.
+func (c *checker[W]) logExposures(t rapid.TB) {
+	t.Helper()
+	working := filter(c.probes, (*probe).works)
+	var edits []edit
+	for _, p := range distinctBy(working, (*probe).kind) {
+		for _, change := range p.changes {
+			edits = append(edits, edit{change, p})
+		}
+	}
+	// A plain word or number among the arguments often means something else, such as an amount.
+	isSure := func(e exposure) bool { return isDistinctive(shapeOf(e.id)) }
+	sure := filter(exposures(edits, working), isSure)
+	toolOf := func(e exposure) string { return e.exposed.call.Name }
+	for _, e := range distinctBy(sure, toolOf) {
+		t.Logf("tooltest: %s can name %s while %s changes it: if it reads that record, claim it",
+			toolOf(e), e.id, e.writer.call.Name)
+	}
+}
+
 func describeCount(count int, table string) string {
 	text := fmt.Sprintf("%d records", count)
 	if count == 1 {
@@ -59,7 +92,7 @@ func describeCount(count int, table string) string {
 }
 
 // changedRecords returns the records that the probes change, by table.
-func changedRecords(probes []*probe, ids map[string]bool) map[string][]string {
+func changedRecords(probes []*probe, ids idSet) map[string][]string {
 	tables := map[string][]string{}
 	for _, p := range probes {
 		for _, c := range p.changes {
@@ -72,7 +105,7 @@ func changedRecords(probes []*probe, ids map[string]bool) map[string][]string {
 
 // recordOf guesses which record a change belongs to. In JSON, its name is the first one in the path
 // that is among the ids or has a digit, or else the second one. In other text, a record is a line.
-func recordOf(c change, ids map[string]bool) (table, record string) {
+func recordOf(c change, ids idSet) (table, record string) {
 	if c.path == "" {
 		return "", c.place()
 	}

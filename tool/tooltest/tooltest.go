@@ -73,9 +73,10 @@ type World[W any] struct {
 // claim, even if the tool ignores that error. It also fails for each tool that never succeeds,
 // because nothing is known about such a tool.
 //
-// With -v, it logs the examples that fail, and how many records each tool has changed. Read that: a
-// mistake can hide in a tool that has changed few. It tells records apart by the paths in a digest
-// that is JSON, and otherwise by lines.
+// With -v, it logs the examples that fail, how many records each tool has changed, and the tools
+// that can name a record while another call changes it. Read that: a mistake can hide in a tool
+// that has changed few records, or that reads what it names only for some values. The log tells
+// records apart by the paths in a digest that is JSON, and otherwise by lines.
 //
 // The flags of package rapid apply: -rapid.checks sets the number of random messages, 100 by
 // default. Rapid keeps those that have failed in testdata/rapid.
@@ -83,7 +84,7 @@ func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, e
 	t.Helper()
 	c := newChecker(t, world, tools)
 	steps := []func(rapid.TB) failure{
-		c.tryUnclaimed, c.overtake, c.screenPairs, c.tryPairs, c.trySequences, c.tryCrowds,
+		c.tryUnclaimed, c.overtake, c.screenPairs, c.tryPairs, c.screenExtremes, c.trySequences, c.tryCrowds,
 	}
 	for _, step := range steps {
 		f := step(t)
@@ -93,6 +94,7 @@ func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, e
 		}
 	}
 	c.logReach(t)
+	c.logExposures(t)
 	if world.HintWideClaims {
 		c.hintWideClaims(t)
 	}

@@ -43,9 +43,7 @@ func (v varier) calls(tested *tool.Tool, examples []tool.Call) []tool.Call {
 		}
 	}
 	var calls []tool.Call
-	early := first(maxVariations/2, variations)
-	late := interleave([][]variation{variations[len(early):], interleave(twice)})
-	for _, varied := range slices.Concat(early, late) {
+	for _, varied := range interleave([][]variation{variations, interleave(twice)}) {
 		calls = append(calls, tool.Call{Name: tested.Name, Arguments: encode(varied.value)})
 	}
 	return distinct(calls)

@@ -41,6 +41,7 @@ func TestDifference(t *testing.T) {
 	for _, c := range []struct{ before, after, want string }{
 		{`{"a":[1,{"b":2}],"c":3}`, `{"a":[1,{"b":5}],"c":3}`, "\t- /a/1/b: 2\n\t+ /a/1/b: 5\n"},
 		{`{"a":null}`, `{}`, "\t- /a: null\n"},
+		{`{"a":{"b":1,"c":2},"d":3}`, `{"a":{"c":2,"b":1},"d":3}`, "\t- /a: {\"b\":1,\"c\":2}\n\t+ /a: {\"c\":2,\"b\":1}\n"},
 		{`[]`, `{}`, "\t- []\n\t+ {}\n"},
 		{"a\nb\nc", "x\nb\ny", "\t- a\n\t+ x\n\t- c\n\t+ y\n"},
 		{"a\nb\nc", "a\nc\nb", "\t- b\n\t+ c\n\t- c\n\t+ b\n"},

@@ -16,6 +16,9 @@ type vocabulary struct {
 	terms  []*term // those that are offered, in the order of their first use
 	byText map[string]*term
 	layout *layout
+
+	// changed has the names of records that calls change or make, and that no argument had named.
+	changed map[string]bool
 }
 
 // A term is a value with what is known about its meaning.
@@ -23,7 +26,6 @@ type term struct {
 	text       string
 	shape      string
 	arguments  []string        // the names of the arguments that have this value in examples
-	touched    bool            // an example returns it, or changes something near it
 	listed     bool            // it is among World.Words
 	neighbours map[string]bool // the words directly before and after it in the fresh state
 }
@@ -36,20 +38,44 @@ const (
 )
 
 func newVocabulary(examples []*probe, state string, words []string) *vocabulary {
-	v := &vocabulary{byText: map[string]*term{}, layout: newLayout()}
+	v := &vocabulary{byText: map[string]*term{}, layout: newLayout(), changed: map[string]bool{}}
 	for _, p := range examples {
 		v.addArgument("", decode(p.call.Arguments))
 	}
 	for _, word := range words {
 		v.term(word).listed = true
 	}
-	for _, p := range slices.Concat(filter(examples, (*probe).writes), examples) {
+	for _, p := range examples {
 		for _, word := range p.words {
-			v.term(word).touched = true
+			v.term(word)
 		}
 	}
 	v.read(state)
 	return v
+}
+
+// learn adds what the fresh state does not show: the names of things that calls change or make, and
+// results, because a digest can leave out what never changes, such as a catalogue.
+func (v *vocabulary) learn(probes []*probe) {
+	var results, changed, named []string
+	for _, p := range filter(probes, (*probe).works) {
+		named = append(named, p.named...)
+		if !p.writes() {
+			results = append(results, p.result.content)
+		}
+		for _, c := range p.changes {
+			_, record := recordOf(c, nil)
+			changed = append(changed, wordsOf(record)...)
+		}
+	}
+	isNamed := setOf(named)
+	for _, name := range changed {
+		v.term(name)
+		v.changed[name] = !isNamed[name]
+	}
+	for _, text := range distinct(results) {
+		v.read(text)
+	}
 }
 
 // read adds the words of the state or of a result.
@@ -119,7 +145,8 @@ func (v *vocabulary) sameKind(argument, value string) []string {
 	}
 	var texts []string
 	for _, t := range v.terms {
-		alike := t.isSameKind(original) && isDigits(t.text) == isDigits(value)
+		// What calls change is worth a try whatever it looks like, such as an account for fees.
+		alike := (t.isSameKind(original) || v.changed[t.text]) && isDigits(t.text) == isDigits(value)
 		if (alike || slices.Contains(t.arguments, argument)) && t.canReplace(argument, original) {
 			texts = append(texts, t.text)
 		}
@@ -131,18 +158,6 @@ func (v *vocabulary) sameKind(argument, value string) []string {
 func (v *vocabulary) inOneColumn(a, b string) bool {
 	first, second := v.byText[a], v.byText[b]
 	return first != nil && second != nil && first.commonNeighbours(second) >= 2
-}
-
-// anyOf returns those of the words that can replace a name, however unlike it they look.
-func (v *vocabulary) anyOf(words []string, argument, value string) []string {
-	original := v.term(value)
-	if !original.isName() {
-		return nil
-	}
-	words = filter(words, func(word string) bool { return v.term(word).canReplace(argument, original) })
-	likeness := func(word string) int { return v.term(word).likeness(argument, original) }
-	slices.SortStableFunc(words, func(a, b string) int { return likeness(b) - likeness(a) })
-	return words
 }
 
 // guesses returns values for an argument that an example does not have.
@@ -187,15 +202,18 @@ func (t *term) likeness(argument string, original *term) int {
 		return 0
 	}
 	return 1 + points(6, sameArgument) + points(4, t.isSameKind(original)) +
-		points(2, len(t.arguments) > 0) + points(2, t.touched) + points(1, len(t.text) == len(original.text))
+		points(2, len(t.arguments) > 0)
 }
 
 // isSameKind reports whether both terms are listed, have one distinctive shape, or stand beside the
 // same word in the state, as the values of one column do.
 func (t *term) isSameKind(other *term) bool {
-	distinctive := t.shape != shapeOf("word") && t.shape != shapeOf("1")
-	return t.listed && other.listed || distinctive && t.shape == other.shape || t.commonNeighbours(other) > 0
+	sameShape := isDistinctive(t.shape) && t.shape == other.shape
+	return t.listed && other.listed || sameShape || t.commonNeighbours(other) > 0
 }
+
+// isDistinctive reports whether a shape is more than a plain word or number.
+func isDistinctive(shape string) bool { return shape != "a" && shape != "0" }
 
 func (t *term) commonNeighbours(other *term) int {
 	count := 0
@@ -231,8 +249,9 @@ var (
 // orders/W2, and short names in quotes.
 func wordsOf(text string) []string {
 	text = escapes.Replace(text)
-	words := wordPattern.FindAllString(text, -1)
-	for _, word := range slices.Clone(words) {
+	var words []string
+	for _, word := range wordPattern.FindAllString(text, -1) {
+		words = append(words, word)
 		isURL := strings.HasPrefix(word, "//") // Its host is not in the world.
 		if strings.Contains(word, "/") && !isURL {
 			words = append(words, wordsOf(strings.ReplaceAll(word, "/", " "))...)
