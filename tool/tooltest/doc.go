@@ -62,8 +62,8 @@
 // looks unlike the others.
 //
 // The log of [Check] points at the tools that are likely to hide a mistake, but not at every one.
-// A read that changes the result only for some values can escape both the test and its log, if the
-// arguments do not name the record that is read.
+// A read that changes the result only for some values can escape both the test and its log,
+// especially if the arguments do not name the record that is read.
 //
 // Some calls give the same results in either order, and go wrong only if they overlap at the wrong
 // instant. If that instant is a few instructions long, finding it takes luck. Run the test with

@@ -41,12 +41,13 @@ func (c *checker[W]) logReach(t rapid.TB) {
 	}
 }
 
-// An idSet has the arguments of which working calls make keys.
+// An idSet has the arguments of which changing calls make keys. Those of other calls can be
+// nonsense, if a tool returns its errors as plain text.
 type idSet map[string]bool
 
 func claimedIDs(probes []*probe) idSet {
 	ids := idSet{}
-	for _, p := range filter(probes, (*probe).works) {
+	for _, p := range filter(probes, (*probe).writes) {
 		for _, claim := range p.class.Claims {
 			name := path.Base(claim.Key)
 			ids[name] = ids[name] || !claim.Tree && slices.Contains(p.named, name)
@@ -60,19 +61,19 @@ func (ids idSet) has(name string) bool {
 	return ids[name] || strings.ContainsAny(name, digits) && !isDigits(name)
 }
 
-// logExposures names the tools that may read a record without claiming it.
+// logExposures names the changing tools that may read a record without claiming it.
 func (c *checker[W]) logExposures(t rapid.TB) {
 	t.Helper()
-	working := filter(c.probes, (*probe).works)
+	writers := filter(c.probes, (*probe).writes)
 	var edits []edit
-	for _, p := range distinctBy(working, (*probe).kind) {
+	for _, p := range distinctBy(writers, (*probe).kind) {
 		for _, change := range p.changes {
 			edits = append(edits, edit{change, p})
 		}
 	}
 	// A plain word or number among the arguments often means something else, such as an amount.
 	isSure := func(e exposure) bool { return isDistinctive(shapeOf(e.id)) }
-	sure := filter(exposures(edits, working), isSure)
+	sure := filter(exposures(edits, writers), isSure)
 	toolOf := func(e exposure) string { return e.exposed.call.Name }
 	for _, e := range distinctBy(sure, toolOf) {
 		t.Logf("tooltest: %s can name %s while %s changes it: if it reads that record, claim it",

@@ -112,3 +112,19 @@ func TestTheLogCountsChangedRecordsAndCallsNoNeededClaimTooWide(t *testing.T) {
 	assert.Contains(t, log.text, "tooltest: set_price changed 3 records in plans: if it treats")
 	assert.NotContains(t, log.text, "Hint:")
 }
+
+func TestAnErrorInPlainTextMakesNoTableARecord(t *testing.T) {
+	k := newKit(t, mistake{}, "get_user", "rename_user")
+	k.world.Examples = append(k.world.Examples, tool.Call{Name: "get_user", Arguments: `{"email":"users"}`})
+	run := k.run
+	k.run = func(ctx context.Context, name string, in arguments) (string, error) {
+		answer, err := run(ctx, name, in)
+		if err != nil {
+			return err.Error(), nil
+		}
+		return answer, nil
+	}
+	log := &logger{TB: t}
+	k.check(log)
+	assert.Contains(t, log.text, "tooltest: rename_user changed 4 records in users\n")
+}
