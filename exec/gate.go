@@ -34,7 +34,9 @@ import (
 // wait for a conflicting call that has yet to enter.
 //
 // Give the calls that a body makes a gate of their own. At that of their parent, they come after all
-// earlier calls: one that would wait for its parent, directly or through others, gets [ErrBusy].
+// earlier calls. One gets [ErrBusy] as soon as its wait leads to its parent, directly or through
+// others, and [ErrAbsent] if only its parents have run for the time of [Patience]. Work that the
+// parent does not wait for needs [Detach].
 type Gate struct {
 	options
 	limiter *permit.Limiter
@@ -46,7 +48,6 @@ type Gate struct {
 	unplanned []*Place       // in their order, the calls that have yet to join the queue: see plan
 	places    map[int]*Place // the calls of both, by their index
 	tracker   stale.Tracker
-	changed   signal    // any of the calls has changed
 	reserved  int       // how many places there have been
 	busy      int       // how many calls have their turn
 	idle      time.Time // when the last of them has left
@@ -140,7 +141,7 @@ func (g *Gate) Resume() {
 func (g *Gate) rejoin(p *Place) {
 	g.givenUp = slices.DeleteFunc(g.givenUp, func(lost *Place) bool { return lost == p })
 	if p.lookup != nil { // the tracker has not followed its answer meanwhile
-		p.lookup.state, p.lookup.class = unanswered, plan.Call{}
+		p.lookup.answered, p.lookup.class = false, plan.Call{}
 	}
 	g.tracker.Update(&p.order, p.classify())
 	g.places[p.Index()] = p

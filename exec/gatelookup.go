@@ -14,23 +14,15 @@ type placeLookup struct {
 	classify func(context.Context) (plan.Call, error)
 	class    plan.Call // exclusive without an answer
 	err      error
-	state    lookupState
+	answered bool // false: the look-up is due, and no later call passes this one
 }
 
-type lookupState uint8
-
-const (
-	unanswered lookupState = iota // the gate cannot plan this call, nor those after it
-	answered
-	wanted // the answer must be repeated, and this call or a later one waits for that
-)
-
-func (p *Place) lookupIs(s lookupState) bool { return p.lookup != nil && p.lookup.state == s }
+func (p *Place) lacksAnswer() bool { return p.lookup != nil && !p.lookup.answered }
 
 // wantLookup asks the call to repeat its look-up, now or when it enters.
 func (p *Place) wantLookup() {
-	if p.lookup.state == answered {
-		p.lookup.state = wanted
+	if p.lookup.answered {
+		p.lookup.answered = false
 		p.notify()
 	}
 }
@@ -42,7 +34,7 @@ func (p *Place) refreshLookup(ctx context.Context) {
 	if g.tracker.Lookup(&p.order) != stale.Current {
 		return // a call that has left meanwhile can have changed the answer, so it is still needed
 	}
-	p.lookup.state = answered
+	p.lookup.answered = true
 	changed := g.tracker.Update(&p.order, p.lookup.class)
 	if changed && p.entry != nil {
 		g.requeue()

@@ -2,7 +2,6 @@ package exec
 
 import (
 	"context"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -64,9 +63,9 @@ func (l *Lane) runLookups(calls []*call) (lookedUp []*call) {
 // lookAhead is how many calls lookUpAgain looks through. All of them would take quadratic time.
 const lookAhead = 64
 
-// lookUpAgain repeats the look-up of c if it must be. The driver waits for that, so it repeats the
-// outdated ones of the next calls that may start at the same time. It leaves those that are only
-// doubtful, which the end of each sub-agent would make it repeat.
+// lookUpAgain repeats the look-up of c if it must be. The driver waits for that, so it repeats those
+// of the next calls that the admission allows at the same time. A doubtful one is among them only if
+// its call can start now, because the end of the next sub-agent would make it doubtful again.
 func (l *Lane) lookUpAgain(c *call) {
 	if !l.needsLookup(c) {
 		l.lookUp(c) // the job can still ask for one, for example because its tool was replaced
@@ -80,16 +79,15 @@ func (l *Lane) lookUpAgain(c *call) {
 			continue
 		}
 		_, blocked := l.admission.Blocked(other.Index)
-		if !blocked && l.tracker.Lookup(&other.Call) == stale.Outdated {
+		verdict := l.tracker.Lookup(&other.Call)
+		startsNow := l.active+len(together) < l.limit
+		if !blocked && (verdict == stale.Outdated || verdict == stale.Doubtful && startsNow) {
 			together = append(together, other)
 		}
 	}
 	l.lookUp(together...)
 }
 
-// preparesTooSlowly reports whether the lane must wait for the last look-ups that run. Each of these
-// calls holds its lease and is prepared once more. If that adds up to maxParked, some would lose
-// their leases and repeat their look-ups, again and again.
-func (l *Lane) preparesTooSlowly() bool {
-	return l.lookingUp > 0 && time.Duration(l.lookingUp+1)*l.lastPrepare >= maxParked
-}
+// preparesTooSlowly reports whether the lane must start no call until the last look-ups that run
+// have returned. Their calls would lose their leases during its Prepare, and look up again.
+func (l *Lane) preparesTooSlowly() bool { return l.lookingUp > 0 && l.lastPrepare >= maxParked }

@@ -274,10 +274,54 @@ func TestE20ASlowPolicyDoesNotMultiplyLookups(t *testing.T) {
 				_, err := l.Submit(jobs...)
 				require.NoError(t, err)
 				require.NoError(t, wait(l))
-				assert.EqualValues(t, 2*calls, lookups.Load(), "policy %d ms, look-up %d ms", policy, query)
+				repeated := 0
+				if policy < 100 && query > policy { // these overlap, and a few return at the same time
+					repeated = calls / 4
+				}
+				assert.InDelta(t, 2*calls, lookups.Load(), float64(repeated), "policy %d ms, look-up %d ms", policy, query)
 			})
 		}
 	}
+}
+
+func TestLastLookupsOverlapUnderAQuickPolicy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var g gauge
+		query := g.count(takes(time.Second))
+		var jobs []exec.Job
+		for range 8 {
+			var lookups atomic.Int32
+			call := work{body: takes(0), lookup: func(ctx context.Context) (plan.Call, error) {
+				isFirst := lookups.Add(1) == 1
+				if isFirst {
+					return plan.Free(), nil
+				}
+				return plan.Free(), query(ctx)
+			}}
+			jobs = append(jobs, &slowPolicy{workJob{work: call}, 50 * time.Millisecond})
+		}
+		l := submit(t, t.Context(), nil, exec.In(exec.NewDomain()))
+		_, err := l.Submit(jobs...)
+		require.NoError(t, err)
+		require.NoError(t, wait(l))
+		assert.Equal(t, 8, g.peak)
+	})
+}
+
+func TestDoubtfulLookupsAreRepeatedTogether(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s shop
+		list := work{class: plan.ReadsTree("customers"), body: takes(time.Minute)}
+		message := []work{{class: subAgent, body: takes(time.Second)}, list}
+		for i := range 8 {
+			edit := s.cancel(fmt.Sprint(i), takes(0))
+			s.owners.Store(fmt.Sprint(i), fmt.Sprint("customers/", i))
+			message = append(message, edit)
+		}
+		start := time.Now()
+		require.NoError(t, errors.Join(inLane(t.Context(), message)...))
+		assert.Equal(t, time.Minute+2*time.Second, time.Since(start))
+	})
 }
 
 // The look-up of the last call is repeated early, together with that of the edit. It then has new

@@ -62,26 +62,18 @@ func (p *Place) set(next placeState) {
 	p.notify()
 }
 
+// changes returns a channel that the next notify closes.
+func (p *Place) changes() <-chan struct{} {
+	if p.changed == nil {
+		p.changed = make(chan struct{})
+	}
+	return p.changed
+}
+
 // notify makes the call, and those that wait for it, look again.
 func (p *Place) notify() {
-	p.changed.broadcast()
-	p.gate.changed.broadcast()
-}
-
-// A signal is a condition variable for which a select can wait. The lock of the gate guards it.
-type signal struct{ waiting chan struct{} }
-
-// next returns a channel that the next broadcast closes.
-func (s *signal) next() <-chan struct{} {
-	if s.waiting == nil {
-		s.waiting = make(chan struct{})
-	}
-	return s.waiting
-}
-
-func (s *signal) broadcast() {
-	if s.waiting != nil {
-		close(s.waiting)
-		s.waiting = nil
+	if p.changed != nil {
+		close(p.changed)
+		p.changed = nil
 	}
 }

@@ -17,7 +17,7 @@ import (
 func (p *Place) awaitTurn(ctx context.Context) error {
 	since := time.Now()
 	for ctx.Err() == nil {
-		if p.lookupIs(unanswered) || p.lookupIs(wanted) {
+		if p.lacksAnswer() {
 			p.refreshLookup(ctx)
 			since = time.Now()
 			continue
@@ -41,50 +41,78 @@ func (p *Place) awaitTurn(ctx context.Context) error {
 
 // waitBehind waits until there can be news about the call in the way, or about p.
 func (p *Place) waitBehind(ctx context.Context, by *Place, since time.Time) error {
-	g := p.gate
-	switch {
-	case by.state == paused:
-		return fmt.Errorf("%w: %s", ErrPaused, by.name())
-	case by.state == overdue:
-		return g.absent(by)
-	case p.waitsOutsideItsParent(by):
-		return p.waitAsInnerCall(ctx, by, since)
-	}
-	var timeout <-chan time.Time
-	if by.state == expected {
-		left := g.patienceLeft(since)
-		if left <= 0 {
-			by.set(overdue)
-			g.overdue = append(g.overdue, by)
-			return g.absent(by)
-		}
-		timeout = time.After(left)
+	timeout, err := p.patienceWith(by, since)
+	if err != nil {
+		return err
 	}
 	p.report(Waiting, p.waitFor(by))
 	// These are taken with the lock held, so that no change is missed before the select.
-	own, other := p.changed.next(), by.changed.next()
-	p.unlocked(func() {
+	own, next := p.changes(), by.changes()
+	sleep := func(ctx context.Context) {
 		select {
 		case <-own:
-		case <-other:
+		case <-next:
 		case <-timeout:
 		case <-ctx.Done():
 		}
-	})
+	}
+	if !by.state.inUse() || by.lacksAnswer() { // p waits for it to come or to answer, not to end
+		p.unlocked(func() { sleep(ctx) })
+		return nil
+	}
+	// If a body has made a call at this gate, the wait can be part of a cycle through that body.
+	waiter, awaited := &p.holder.permits, &by.holder.permits
+	var deadlocked bool
+	p.unlocked(func() { deadlocked = waiter.WaitForCall(ctx, awaited, sleep) })
+	if deadlocked {
+		return fmt.Errorf("%w: %s is part of the call that has made it, and would wait forever for %s: "+
+			"give it a gate of its own, or the context of exec.Detach", ErrBusy, p.name(), by.name())
+	}
 	return nil
 }
 
+// patienceWith returns an error if p cannot wait for another call. If that call has yet to come, it
+// returns when to look again.
+func (p *Place) patienceWith(by *Place, since time.Time) (timeout <-chan time.Time, err error) {
+	g := p.gate
+	switch by.state {
+	case paused:
+		return nil, fmt.Errorf("%w: %s", ErrPaused, by.name())
+	case expected:
+		parents := p.parentsAtGate()
+		left := g.patienceLeft(since, parents)
+		if left > 0 {
+			return time.After(left), nil
+		}
+		if parents == 0 { // otherwise the framework may only be waiting for them to end
+			by.set(overdue)
+			g.overdue = append(g.overdue, by)
+		}
+		fallthrough
+	case overdue:
+		return nil, fmt.Errorf("%w after %v: %s", ErrAbsent, g.patience, by.name())
+	}
+	return nil, nil
+}
+
 // patienceLeft returns how much longer to wait for a call that has been missed since a time. Time
-// in which other calls run does not count, because the framework may be at its limit.
-func (g *Gate) patienceLeft(since time.Time) time.Duration {
-	if g.busy > 0 {
+// in which other calls run does not count, because the framework may be at its limit. The parents
+// of the waiting call are no such calls: they run until its wait has ended.
+func (g *Gate) patienceLeft(since time.Time, parents int) time.Duration {
+	if g.busy > parents {
 		return g.patience
 	}
 	return g.patience - min(time.Since(since), time.Since(g.idle))
 }
 
-func (g *Gate) absent(p *Place) error {
-	return fmt.Errorf("%w after %v: %s", ErrAbsent, g.patience, p.name())
+// parentsAtGate returns how many running calls of the same gate are above p.
+func (p *Place) parentsAtGate() (n int) {
+	for above := p.scope.parent; above != nil; above = above.scope.parent {
+		if above.scope.gate == p.gate && !above.returned.Load() {
+			n++
+		}
+	}
+	return n
 }
 
 func (p *Place) waitFor(by *Place) Wait {
@@ -109,7 +137,7 @@ func (g *Gate) blocker(p *Place) *Place {
 		p.wantLookup()
 		return p
 	}
-	if p.entry.Waits() { // for a call of another tenant
+	if p.entry.Waits() { // it passes a conflicting call of another tenant
 		g.tracker.Rescan()
 	}
 	ownChanged := g.tracker.Update(&p.order, p.classify())
@@ -185,7 +213,7 @@ func (p *Place) mayPass(other *Place) bool {
 // plan moves calls into the queue, up to the first one whose look-up has no answer. That one could
 // stand there as an exclusive call, but then each answer would plan all calls again.
 func (g *Gate) plan() {
-	for len(g.unplanned) > 0 && !g.unplanned[0].lookupIs(unanswered) {
+	for len(g.unplanned) > 0 && !g.unplanned[0].lacksAnswer() {
 		g.enqueue(takeFirst(&g.unplanned))
 	}
 }

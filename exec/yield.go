@@ -94,7 +94,7 @@ func (p *Place) leaveQueues() {
 	h := p.holder
 	p.release()
 	p.holder = h.scope.newHolder(p.gate.limiter, h.request)
-	p.notify() // the graph of waits knows the call by its holder: see waitAsInnerCall
+	p.notify() // the graph of waits knows the call by its holder: see waitBehind
 }
 
 // A blockedError is ErrBusy with the call that is in the way.

@@ -60,7 +60,7 @@ func giveUpClaims(n need) (rest func()) {
 	return holder.claims.giveUp // without the lock, because this runs the code of any domain
 }
 
-// giveUpKeptPermits takes the permits from a call that has kept them in that way.
+// giveUpKeptPermits takes the permits from a call that has kept them while it queues for claims.
 func giveUpKeptPermits(n need) (rest func()) {
 	i := slices.IndexFunc(n.anyOf, func(holder *node) bool { return holder.wait.is(forClaims) })
 	if n.slot == nil || i < 0 {
@@ -88,9 +88,9 @@ func lendPermit(n need) (rest func()) {
 	return func() {}
 }
 
-// refuseWait makes [WaitForCall] fail.
+// refuseWait makes [Call.WaitForCall] fail for an inner call, whose wait is the cause of the cycle.
 func refuseWait(n need) (rest func()) {
-	if !n.of.wait.is(forCall) {
+	if !n.of.wait.is(forCall) || !n.of.call.isInGraph(n.of.wait) {
 		return nil
 	}
 	n.of.call.wake() // with the lock, or a second search could refuse another call of the cycle
@@ -110,7 +110,7 @@ func (c *claims) canGiveUp() bool { return c.release != nil && !c.givenUp }
 // giveUp releases the claims, unless the call has got its permits meanwhile and kept them.
 func (c *claims) giveUp() {
 	c.decide.Do(func() {
-		// This comes last. A search that still sees the claims must see this remedy too, or it would lend.
+		// The mark comes after the release, or a search could see claims without a remedy, and lend.
 		defer c.markGivenUp()
 		c.release()
 	})

@@ -35,7 +35,8 @@ func (c *testCall) callsAndQueues(ahead Ahead) (end func()) {
 func (c *testCall) callsAndAwaits(other *testCall) (end func()) {
 	ctx, cancel := context.WithCancel(c.t.Context())
 	go func() {
-		deadlocked := WaitForCall(ctx, &c.Call, &other.Call, func(ctx context.Context) { <-ctx.Done() })
+		inner := newCall(c.t, Needs{Parent: &c.Call})
+		deadlocked := inner.WaitForCall(ctx, &other.Call, func(ctx context.Context) { <-ctx.Done() })
 		c.wasRefused.Store(deadlocked)
 	}()
 	synctest.Wait()
@@ -247,7 +248,6 @@ func TestAWaitBehindACallIsPartOfACycle(t *testing.T) {
 		assert.True(t, edit.runs.Load())
 		assert.False(t, edit.gaveWay.Load())
 		end()
-		assert.Zero(t, between.awaited.Load())
 		assert.False(t, agent.waits())
 	})
 }
@@ -266,6 +266,25 @@ func TestACycleLeadsThroughTheClaimsThatAnAwaitedCallWaitsFor(t *testing.T) {
 				awaited.queues(claimsOf(edit))
 			}
 			assert.True(t, edit.hasNoMore.Load())
+		})
+	}
+}
+
+func TestOnlyTheWaitOfAnInnerCallIsRefused(t *testing.T) {
+	for _, innerIsLast := range []bool{true, false} {
+		inBubble(t, func(t *testing.T) {
+			parent, between := start(t, Needs{}), newCall(t, Needs{})
+			if !innerIsLast {
+				parent.callsAndAwaits(between)
+			}
+			go func() {
+				assert.False(t, between.WaitForCall(t.Context(), &parent.Call, func(ctx context.Context) { <-ctx.Done() }))
+			}()
+			synctest.Wait()
+			if innerIsLast {
+				parent.callsAndAwaits(between)
+			}
+			assert.True(t, parent.wasRefused.Load())
 		})
 	}
 }

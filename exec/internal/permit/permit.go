@@ -6,7 +6,8 @@
 // A running call can make inner calls. It then gives back its shared permit, which each of them
 // needs, and keeps the other two, which is how limits bound sub-agents. Inner calls of its own
 // group borrow its permit, one at a time. If kept permits and claims still close a cycle of waits,
-// one call gives way.
+// a call that has not started gives up its claims or its permits. Failing that, one call borrows a
+// permit beyond the limit. Failing that too, a wait for another call is refused.
 //
 //	permit.go    how a call takes its permits, and in which order the calls of a limiter do
 //	pool.go      who holds the permits of a semaphore, and loans
@@ -55,7 +56,7 @@ type Needs struct {
 	Claims        bool  // it runs with claims that other calls can wait for
 }
 
-// A Call takes and holds the permits of one call. Take, Wait and WaitForClaims are for one
+// A Call takes and holds the permits of one call. Take and the methods that wait are for one
 // goroutine at a time. A Call must not be copied after Init.
 type Call struct {
 	limiter       *Limiter
@@ -72,7 +73,7 @@ type Call struct {
 	wait       atomic.Pointer[wait] // nil unless the call is asleep
 	below      map[*Call]struct{}   // the sleeping calls that it has made, at any depth
 	waitsBelow atomic.Int32         // len(below), for readers without the lock
-	awaited    atomic.Int32         // how many calls wait for it in WaitForCall
+	awaited    atomic.Bool          // a search has found a call in WaitForCall that waits for it
 }
 
 // Init prepares a call that holds nothing yet.
@@ -205,7 +206,7 @@ func (c *Call) acquireAll(ctx context.Context, held *claims) error {
 		next.putBack()
 		next, other = other, next
 	}
-	// Every running call needs a shared permit, so none could use the other two sooner.
+	// It keeps both meanwhile: no other call could run with them, for lack of a shared permit.
 	return c.shared.acquire(ctx, held)
 }
 

@@ -104,8 +104,8 @@ func TestCallsGetTheirPermitsInOrder(t *testing.T) {
 		inBubble(t, func(t *testing.T) {
 			needs := map[string]Needs{
 				"limiter": {Limiter: NewLimiter(1)},
-				"group":  {Limiter: NewLimiter(9), Group: newPool(1)},
-				"shared": {Limiter: NewLimiter(9), Shared: newPool(1)},
+				"group":   {Limiter: NewLimiter(9), Group: newPool(1)},
+				"shared":  {Limiter: NewLimiter(9), Shared: newPool(1)},
 			}[limit]
 			var calls []*testCall
 			for range 6 {

@@ -13,9 +13,11 @@ import (
 
 // A Pool is a semaphore with a record of the calls that hold its permits.
 //
-// A semaphore does not tell its size, and its owner may take permits too. So a pool counts the
-// permits that calls hold when the first one has to wait. Those that the owner holds at that moment
-// are assumed to be gone, and those that it takes later are expected back.
+// A search must know whether the holders have all permits, or whether one is on its way to a call
+// that is about to wake. A semaphore does not tell its size, and its owner may take permits too. So
+// size is the number that calls held when the first of them had to wait, or more if they have held
+// more since. Permits that the owner had at that moment count as gone until a call gets them, and
+// those that it takes later are expected back.
 type Pool struct {
 	semaphore *semaphore.Weighted
 

@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// A call is stuck if a call that it has made is stuck, if it waits for a stuck call or for its
-// claims, or if it needs a permit of a pool whose holders are all stuck.
+// A call is stuck if a call that it has made is stuck, if it waits for a stuck call or for claims
+// that one holds, or if it needs a permit of a pool whose holders are all stuck.
 
 // A node is a call as one search has seen it.
 type node struct {
@@ -29,9 +29,9 @@ func (n need) isUnmet() bool {
 
 // A search collects the calls that one call depends on. It runs with the lock of the graph held.
 //
-// Calls without a parent go on meanwhile, so it can see them at different moments. That does no
-// harm: a stuck call stays as it is, and one that has woken got its permit from a pool that the
-// search does not find exhausted.
+// Calls that are not in the graph go on meanwhile, so it can see them at different moments. That
+// does no harm: a stuck call stays as it is, and one that has woken has waited for a pool that the
+// search does not find exhausted, or for a call that it does not find stuck.
 type search struct {
 	nodes   map[*Call]*node
 	order   []*node // each after those that it depends on, as far as cycles allow
@@ -58,8 +58,8 @@ func unmetNeeds(c *Call) []need {
 	if inCycle {
 		return unmet
 	}
-	// A remedy for c would not end the deadlock that it waits for. But c can be the first to see it:
-	// a pool counts as exhausted only from when the first call of a line sleeps at its semaphore.
+	// c only waits for a deadlock of others, which a loan to c would not end. They can have missed it,
+	// because a pool counts as exhausted only when a call sleeps at its semaphore, and c may be the first.
 	return unmet[own:]
 }
 
@@ -95,6 +95,9 @@ func (s *search) visit(c *Call) *node {
 	}
 	switch {
 	case n.wait.is(forCall):
+		// This comes before the look at the other call's wait. So either this search sees its next
+		// wait, or that call sees the mark and searches itself.
+		n.wait.other.awaited.Store(true)
 		s.needCall(n, n.wait.other)
 	case n.wait.is(forClaims):
 		for _, holder := range holdersOfClaims(n.wait.ahead) {
@@ -145,8 +148,8 @@ var claimants sync.Map
 
 // holdersOfClaims returns the calls whose claims a call waits for, or may wait for.
 //
-// The way back from a call of another process can lead to any claim here. It can only close a cycle
-// if that claim is held until some call gets a permit.
+// If that is not known, a call of another process may hold them. That one may in turn wait for any
+// claim here. So all claims count that a call here holds until it, or a call below it, gets a permit.
 func holdersOfClaims(ahead Ahead) []*Call {
 	holders, known := ahead()
 	if known {

@@ -39,13 +39,12 @@ func (c *Call) WaitForClaims(ahead Ahead, block func()) {
 	c.sleep(&wait{kind: forClaims, ahead: ahead}, block)
 }
 
-// WaitForCall calls block, in which a call that parent has made waits until other has ended. In a
-// deadlock that has no other remedy, it cancels the context of block, and reports that.
-func WaitForCall(ctx context.Context, parent, other *Call, block func(context.Context)) (deadlocked bool) {
+// WaitForCall calls block, in which the call waits until another one has ended. In a deadlock that
+// has no other remedy, it cancels the context of block for an inner call, and reports that.
+func (c *Call) WaitForCall(ctx context.Context, other *Call, block func(context.Context)) (deadlocked bool) {
 	waitCtx, wake := context.WithCancel(ctx)
 	defer wake()
-	inner := &Call{parent: parent}
-	inner.sleep(&wait{kind: forCall, other: other, wake: wake}, func() { block(waitCtx) })
+	c.sleep(&wait{kind: forCall, other: other, wake: wake}, func() { block(waitCtx) })
 	return waitCtx.Err() != nil && ctx.Err() == nil
 }
 
@@ -54,16 +53,24 @@ func (c *Call) sleep(w *wait, block func()) {
 	// Each call publishes its wait before it looks at those of others. So of two calls that close a
 	// cycle at the same moment, at least one sees it.
 	c.wait.Store(w)
-	keepsPermits := w.is(forClaims) && c.limit.held.Load()
-	if c.parent != nil || keepsPermits {
-		graph.add(c, w)
-		defer graph.remove(c, w)
+	if c.isInGraph(w) {
+		graph.add(c)
+		defer graph.remove(c)
 	}
 	defer c.wait.Store(nil)
 	if c.mayCloseCycle(w) {
 		graph.resolve(c)
 	}
 	block()
+}
+
+// isInGraph reports whether a wait is of a kind that every deadlock has one of.
+func (c *Call) isInGraph(w *wait) bool {
+	if w.is(forCall) { // a parent waits for the siblings of its call anyway
+		return c.parent != nil && w.other.parent != c.parent
+	}
+	keepsPermits := w.is(forClaims) && c.limit.held.Load()
+	return c.parent != nil || keepsPermits
 }
 
 // wake ends the sleep of a call. From now on, no search takes it for stuck.
@@ -79,25 +86,36 @@ func (c *Call) waits() bool { return c.wait.Load() != nil || c.waitsBelow.Load()
 
 // mayCloseCycle is a quick test that spares most waits the search, which takes linear time.
 func (c *Call) mayCloseCycle(w *wait) bool {
-	if w.is(forPermits) {
-		return graph.waits.Load() > 0 && c.anyExhausted(false)
+	switch w.kind {
+	case forPermits:
+		return graph.waits.Load() > 0 && c.lacksExhaustedPermit()
+	case forCall:
+		return c.isInGraph(w) || c.awaited.Load()
 	}
-	// A cycle must come back to something that this call holds, or one above it.
+	// A cycle must come back to this call or one above it, or to something that they hold.
 	if c.isBelowClaims() {
 		return true
 	}
 	for holder := c; holder != nil; holder = holder.parent {
-		if holder.awaited.Load() > 0 || holder.anyExhausted(true) {
+		if holder.awaited.Load() || holder.holdsExhaustedPermit() {
 			return true
 		}
 	}
 	return false
 }
 
-// anyExhausted looks at the pools whose permits the call holds, or at those whose permits it lacks.
-func (c *Call) anyExhausted(held bool) bool {
+func (c *Call) lacksExhaustedPermit() bool {
 	for _, s := range c.slots() {
-		if s != nil && s.held.Load() == held && s.pool.exhausted() != nil {
+		if s != nil && !s.held.Load() && s.pool.exhausted() != nil {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *Call) holdsExhaustedPermit() bool {
+	for _, s := range c.slots() {
+		if s != nil && s.held.Load() && s.pool.exhausted() != nil {
 			return true
 		}
 	}
@@ -108,8 +126,8 @@ func (c *Call) anyExhausted(held bool) bool {
 var graph waitGraph
 
 // A waitGraph has the waits of inner calls, and of calls that keep permits while they wait for
-// claims. Every deadlock has one of these. Other calls are found through what they hold, and take
-// the lock only while the graph has a wait that can be part of a cycle with theirs.
+// claims. Other calls are found through what they hold or who waits for them, and take the lock only
+// if their wait can be part of a cycle with one of these.
 type waitGraph struct {
 	mu    sync.Mutex
 	waits atomic.Int32 // how many it has
@@ -118,13 +136,10 @@ type waitGraph struct {
 // Waits returns how many waits the graph has.
 func Waits() int { return int(graph.waits.Load()) }
 
-func (g *waitGraph) add(c *Call, w *wait) {
+func (g *waitGraph) add(c *Call) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.waits.Add(1)
-	if w.is(forCall) {
-		w.other.awaited.Add(1)
-	}
 	for above := c.parent; above != nil; above = above.parent {
 		if above.below == nil {
 			above.below = map[*Call]struct{}{}
@@ -134,13 +149,10 @@ func (g *waitGraph) add(c *Call, w *wait) {
 	}
 }
 
-func (g *waitGraph) remove(c *Call, w *wait) {
+func (g *waitGraph) remove(c *Call) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.waits.Add(-1)
-	if w.is(forCall) {
-		w.other.awaited.Add(-1)
-	}
 	for above := c.parent; above != nil; above = above.parent {
 		delete(above.below, c)
 		above.waitsBelow.Add(-1)

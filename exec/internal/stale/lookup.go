@@ -23,8 +23,8 @@ const (
 type lookup struct {
 	running bool
 	answer  plan.Call
-	verdict Verdict // as of the time below
-	asOf    int
+	verdict Verdict
+	asOf    int // the time of the tracker up to which the verdict has seen all writes
 }
 
 // A writeLog has the writes that look-ups have yet to be compared with. To compare each write with

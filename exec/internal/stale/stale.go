@@ -32,8 +32,8 @@ func (c *Call) Class() plan.Call { return c.class }
 // A Tracker follows the calls of one order. The zero Tracker has none.
 //
 // To classify all waiting calls after every write would take quadratic time. But a classification
-// must be conservative as long as an earlier call can change what it has looked at, so only the
-// last writer of each claim counts, and the last exclusive call.
+// must claim every possible target as long as an earlier call can change what it has looked at. So
+// only the last writer of each claim counts, and the last exclusive call.
 type Tracker struct {
 	now   int     // how many writers have settled; exclusive calls are writers
 	last  int     // the highest index that was added
@@ -110,8 +110,8 @@ func (t *Tracker) Settle(c *Call, ran bool) {
 	c.tracked, c.writes, c.probes = false, nil, nil
 }
 
-// Rescan makes Next name every call that was classified before the last write. It is for a call that
-// passes one that it conflicts with, whose writes others may be waiting for in vain.
+// Rescan makes Next name every call that was classified before the last write. Call it when a call
+// passes a conflicting one, as that of another tenant: writers then no longer settle in their order.
 func (t *Tracker) Rescan() { t.queue = nil }
 
 // Next returns the first call before call i whose classification can be out of date, or nil. It

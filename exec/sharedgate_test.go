@@ -24,7 +24,7 @@ func assertRefusedAtOnce(t *testing.T, body context.Context, p *exec.Place) {
 	defer cancel()
 	_, err := p.Enter(soon)
 	assert.ErrorIs(t, err, exec.ErrBusy)
-	assert.ErrorContains(t, err, "a gate of their own")
+	assert.ErrorContains(t, err, "a gate of its own")
 }
 
 func TestE17AnInnerCallDoesNotWaitForItsParent(t *testing.T) {
@@ -105,19 +105,64 @@ func TestE17AnInnerCallFollowsTheCallsAheadOfIt(t *testing.T) {
 	})
 }
 
-// The absent call comes only after the parent, and holds up the call that the inner one waits for.
-func TestE17AnInnerCallDoesNotWaitForeverBehindACallThatWaitsForAnAbsentOne(t *testing.T) {
+// The framework has two workers, and the second one is busy for longer than the patience.
+func TestE17AnInnerCallWaitsForAnAbsentOneWhileAnotherRuns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, start := newGate(t), time.Now()
+		agent, build, edit := reserve(g, subAgent), reserve(g, plan.Writes("b")), reserve(g, plan.Writes("k"))
+		var framework sync.WaitGroup
+		framework.Go(func() {
+			runAt(t, t.Context(), build, takes(time.Minute))
+			runAt(t, t.Context(), edit, takes(0))
+		})
+		assert.Equal(t, time.Minute, runAt(t, enter(t, agent), reserve(g, plan.Writes("k")), takes(0)).Sub(start))
+		framework.Wait()
+	})
+}
+
+// The third call waits for the parent. The inner one waits only for its look-up.
+func TestE17AnInnerCallPassesALookupThatWaitsForItsParent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGate(t)
-		agent, absent, between := reserve(g, subAgent), reserve(g, plan.Writes("a")), reserve(g, plan.Writes("a", "k"))
-		body := enter(t, agent)
+		first, parent := reserve(g, plan.Writes("a")), reserve(g, plan.Reads("a"))
+		third := g.ReserveContext("third", func(context.Context) (plan.Call, error) { return plan.Writes("a"), nil })
 		var framework sync.WaitGroup
-		framework.Go(func() { runAt(t, t.Context(), between, takes(0)) })
-		_, err := reserve(g, plan.Writes("k")).Enter(body)
-		assert.ErrorIs(t, err, exec.ErrAbsent)
-		agent.Leave()
-		runAt(t, t.Context(), absent, takes(0))
+		framework.Go(func() { runAt(t, t.Context(), third, takes(0)) })
+		runAt(t, t.Context(), first, takes(time.Second))
+		runAt(t, t.Context(), parent, func(body context.Context) error {
+			synctest.Wait()
+			runAt(t, body, reserve(g, plan.Free()), takes(0))
+			return nil
+		})
 		framework.Wait()
+	})
+}
+
+// The inner call of a has waited for b, through a call that has just been cancelled.
+func TestE17ACancelledCallIsPartOfNoCycle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGate(t)
+		a, b := reserve(g, plan.Writes("a")), reserve(g, plan.Writes("b"))
+		inA, inB := enter(t, a), enter(t, b)
+		between, inner := reserve(g, plan.Writes("b", "k")), reserve(g, plan.Writes("k"))
+		var framework sync.WaitGroup
+		framework.Go(func() {
+			runAt(t, inA, inner, takes(0))
+			a.Leave()
+		})
+		assert.Error(t, entersSoon(t, between))
+		runAt(t, inB, reserve(g, plan.Writes("a")), takes(0))
+		framework.Wait()
+	})
+}
+
+func TestDetachedWorkWaitsForItsParentAtTheirGate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, start := newGate(t), time.Now()
+		edit := reserve(g, plan.Writes("k"))
+		detached := exec.Detach(enter(t, edit))
+		time.AfterFunc(time.Minute, edit.Leave)
+		assert.Equal(t, time.Minute, runAt(t, detached, reserve(g, plan.Reads("k")), takes(0)).Sub(start))
 	})
 }
 
