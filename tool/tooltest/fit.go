@@ -90,7 +90,7 @@ func (f *fitter) start(example lead) {
 	effects := map[*slot]int{}
 	for _, s := range example.form.slots {
 		children[s] = f.survey(example, s)
-		different := distinctBy(children[s], lead.kind)
+		different := distinctBy(append([]lead{example}, children[s]...), lead.kind)
 		effects[s] = len(different)
 		if len(f.errors[s]) > 0 {
 			checked = append(checked, s)

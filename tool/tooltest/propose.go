@@ -22,7 +22,8 @@ type proposer func(a, b *probe) string
 
 // proposers go from the most specific cause to the most general one.
 var proposers = []proposer{
-	proposeBase, proposeSpelling, proposeTree, proposeWrite, proposeCommonKey, proposeRead,
+	proposeBase, proposeSpelling, proposeTree, proposeWrite, proposeCommonKey, proposeNewKey,
+	proposeRead,
 }
 
 // propose returns the advice of the first proposer that has one for any of the pairs, or "".
@@ -124,6 +125,36 @@ func proposeCommonKey(a, b *probe) string {
 		"such as plan.Writes(%q).", c.path, path.Join(record...))
 }
 
+// proposeNewKey looks for a record that a changes and b names, and that neither of them claims.
+func proposeNewKey(a, b *probe) string {
+	written := writesOf(a.class)
+	isClaimed := func(c change) bool {
+		_, fit := bestClaim(written, change{path: c.path})
+		return fit > 0
+	}
+	_, argumentsFit := bestClaim(written, change{record: b.call.Arguments})
+	// If no key of a resembles a path, one of them may well stand for the record.
+	if argumentsFit > 0 || !slices.ContainsFunc(a.changes, isClaimed) {
+		return ""
+	}
+	for _, c := range a.changes {
+		if isClaimed(c) || !b.namesPartOf(c.path) {
+			continue
+		}
+		key := path.Join(first(2, strings.Split(c.path[1:], "/"))...)
+		return fmt.Sprintf("\nProposal: let %[1]s also claim plan.Writes(%[3]q), because it changes %[4]s, "+
+			"and %[2]s plan.Reads(%[3]q).", a.call.Name, b.call.Name, key, c.path)
+	}
+	return ""
+}
+
+// namesPartOf reports whether an argument of p is among the names in the path of a change.
+func (p *probe) namesPartOf(path string) bool {
+	arguments := setOf(p.texts())
+	isNamed := func(name string) bool { return name != "" && arguments[name] }
+	return slices.ContainsFunc(strings.Split(path, "/"), isNamed)
+}
+
 // proposeRead assumes that a has claimed its change, and that b depends on it.
 func proposeRead(a, b *probe) string {
 	written := writesOf(a.class)
@@ -133,10 +164,8 @@ func proposeRead(a, b *probe) string {
 	claim, fit := bestClaim(written, change{record: b.call.Arguments})
 	for _, c := range a.changes {
 		// A change inside a record, such as a customer's card, can be what b names.
-		place := change{path: c.path}
-		isNamed := func(name string) bool { return slices.Contains(b.texts(), name) }
-		if fit == 0 && slices.ContainsFunc(strings.Split(c.path, "/"), isNamed) {
-			claim, fit = bestClaim(written, place)
+		if fit == 0 && b.namesPartOf(c.path) {
+			claim, fit = bestClaim(written, change{path: c.path})
 		}
 	}
 	if fit == 0 {

@@ -128,3 +128,22 @@ func TestAnErrorInPlainTextMakesNoTableARecord(t *testing.T) {
 	k.check(log)
 	assert.Contains(t, log.text, "tooltest: rename_user changed 4 records in users\n")
 }
+
+func TestAProposalNamesARecordThatNeitherCallClaims(t *testing.T) {
+	writesOrder := func(in arguments) plan.Call { return plan.Writes("orders/" + in.ID) }
+	declarations := []declaration{{"cancel", "id", writesOrder}, {"quote", "id account", writesOrder}}
+	run := func(rows row, name string, in arguments) (string, error) {
+		switch {
+		case name == "quote" && in.ID == "W2" && in.Account == "G1":
+			return rows["cards/G1"], nil
+		case name == "cancel" && in.ID == "W1":
+			rows["orders/W1"], rows["cards/G1"] = "cancelled", "50"
+			return "done", nil
+		}
+		return "", errNotFound
+	}
+	report := reportOnRows(t, row{"orders/W1": "open", "orders/W2": "open", "cards/G1": "10"}, declarations, run,
+		tool.Call{Name: "cancel", Arguments: `{"id":"W1"}`}, tool.Call{Name: "quote", Arguments: `{"id":"W2","account":"G1"}`})
+	assert.Contains(t, report, `let cancel also claim plan.Writes("cards/G1")`)
+	assert.Contains(t, report, `and quote plan.Reads("cards/G1")`)
+}
