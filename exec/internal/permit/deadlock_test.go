@@ -289,6 +289,17 @@ func TestOnlyTheWaitOfAnInnerCallIsRefused(t *testing.T) {
 	}
 }
 
+// Two running calls wait for each other's claims, for which there is no remedy.
+func TestACallBesideADeadlockGetsNoLoan(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		group := newPool(1)
+		a, b := start(t, Needs{Group: group, Claims: true}), start(t, Needs{Claims: true})
+		a.callsAndQueues(claimsOf(b))
+		b.callsAndQueues(claimsOf(a))
+		assert.False(t, start(t, Needs{Group: group}).runs.Load())
+	})
+}
+
 func TestMostWaitsNeedNoSearch(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var searches atomic.Int32
