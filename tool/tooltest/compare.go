@@ -33,7 +33,8 @@ func (f failure) roundsToRepeat() int {
 
 const (
 	notRepeatable = "These calls give other results each time, also one by one. Remove times and " +
-		"random values with World.Normalize, and let no state outlive its world.\n"
+		"random values with World.Normalize, and let no state outlive its world. " +
+		"Sort what comes from a map, also in the digest.\n"
 	claimsTooLittle = "These calls may run in this order, but then they give other results than " +
 		"one by one. One of them claims too little.\n"
 )

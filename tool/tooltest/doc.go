@@ -36,9 +36,9 @@
 //  2. It runs up to 80 variations for each tool. They add or omit optional arguments, spell a
 //     value differently, or replace it with a similar one from the other examples, from their
 //     results or from the state. A test without any examples keeps to its Words and Values.
-//  3. It fits arguments together, with up to 4,000 calls for a tool. If another order gives an
-//     error, it tries the values that stand near that order in the state or in results, such as its
-//     items, and goes on while the error changes. Lists are cut to one item for this.
+//  3. It fits arguments together, with up to 4,000 calls for a tool. If another id gives an
+//     error, it tries the values that stand near that id in the state or in results, such as the
+//     items of an order, and goes on while the error changes. Lists are cut to one item for this.
 //  4. It tries pairs of these calls that may overlap, within the budget of [World.Pairs]. The calls
 //     that leave the lowest and the highest value of a number, such as a balance, are paired with
 //     those that name its record.
@@ -56,14 +56,17 @@
 //
 // A case needs an example of its own if it takes a value that is in neither the state nor a result,
 // such as a large amount, or a list of several items that fit. So does one with three arguments
-// that must fit, if the tool gives the same error for each. A state that takes several calls to
-// reach, such as two cancelled orders, is seldom tried. Put such records into the fresh world. A
-// special record needs an example that reads it if its name is a long number or several words and
-// looks unlike the others.
+// that must fit, if the tool gives the same error for each. Arguments are also seldom fitted if the
+// error quotes a value of the record that is not an argument, as in "the job needs a macOS runner".
+//
+// A state that takes several calls to reach, such as two cancelled orders, is seldom tried. Put
+// such records into the fresh world. A special record needs an example that reads it if its name is
+// a long number or several words and looks unlike the others.
 //
 // The log of [Check] points at the tools that are likely to hide a mistake, but not at every one.
 // A read that changes the result only for some values can escape both the test and its log,
-// especially if the arguments do not name the record that is read.
+// especially if the arguments do not name the record that is read, or if its id is a plain word or
+// number.
 //
 // Some calls give the same results in either order, and go wrong only if they overlap at the wrong
 // instant. If that instant is a few instructions long, finding it takes luck. Run the test with

@@ -29,6 +29,8 @@ type probe struct {
 
 func (p *probe) writes() bool { return len(p.changes) > 0 }
 
+func (p *probe) claimsWrite() bool { return len(writesOf(p.class)) > 0 }
+
 // works reports whether the call has done something that others can disturb.
 func (p *probe) works() bool { return !p.result.failed || p.writes() }
 

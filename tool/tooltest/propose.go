@@ -103,7 +103,7 @@ func proposeWrite(a, b *probe) string {
 	if common.path != "" {
 		return "" // Both change something that has no key yet: see proposeCommonKey.
 	}
-	if a.writes() && len(writesOf(a.class)) == 0 && len(b.class.Claims) > 0 {
+	if a.writes() && !a.claimsWrite() && len(b.class.Claims) > 0 {
 		return proposeClaim(a, plan.Write, b.class.Claims[0])
 	}
 	return ""

@@ -20,7 +20,11 @@ func (c *checker[W]) logReach(t rapid.TB) {
 	for _, tested := range c.source.tools {
 		own := filter(working, func(p *probe) bool { return p.call.Name == tested.Name })
 		tables := changedRecords(own, ids)
-		if len(tables) == 0 && !c.needsEarlierCall(tested) {
+		if len(tables) == 0 {
+			if slices.ContainsFunc(own, (*probe).claimsWrite) || c.needsEarlierCall(tested) {
+				t.Logf("tooltest: %s changed no record of a fresh world: "+
+					"check that the digest shows its changes, or add an example", tested.Name)
+			}
 			continue
 		}
 		var counts []string
@@ -31,9 +35,6 @@ func (c *checker[W]) logReach(t rapid.TB) {
 			counts = append(counts, describeCount(count, table))
 		}
 		line := "changed " + strings.Join(counts, " and ")
-		if len(tables) == 0 {
-			line = "changed no record of a fresh world"
-		}
 		if most <= fewRecords {
 			line += ": if it treats other records differently, add an example"
 		}

@@ -113,6 +113,16 @@ func TestTheLogCountsChangedRecordsAndCallsNoNeededClaimTooWide(t *testing.T) {
 	assert.NotContains(t, log.text, "Hint:")
 }
 
+func TestTheLogNamesAWriterWhoseChangesTheDigestLacks(t *testing.T) {
+	k := newKit(t, mistake{}, "get_user", "rename_user")
+	k.world.Pairs = -1
+	k.world.Digest = func(*desk) (string, error) { return "{}", nil } // as for unexported fields
+	log := &logger{TB: t}
+	k.check(log)
+	assert.Contains(t, log.text, "tooltest: rename_user changed no record of a fresh world: check that the digest")
+	assert.NotContains(t, log.text, "get_user changed")
+}
+
 func TestAnErrorInPlainTextMakesNoTableARecord(t *testing.T) {
 	k := newKit(t, mistake{}, "get_user", "rename_user")
 	k.world.Examples = append(k.world.Examples, tool.Call{Name: "get_user", Arguments: `{"email":"users"}`})

@@ -73,10 +73,10 @@ type World[W any] struct {
 // claim, even if the tool ignores that error. It also fails for each tool that never succeeds,
 // because nothing is known about such a tool.
 //
-// With -v, it logs the examples that fail, how many records each tool has changed, and which such
-// tools can name a record while another call changes it. Read that: a mistake can hide in a tool
-// that has changed few records, or that reads what it names only for some values. The log tells
-// records apart by the paths in a digest that is JSON, and otherwise by lines.
+// With -v, it logs the examples that fail, how many records each tool has changed, and which
+// changing tools can name a record while another call changes it. Read that: a mistake can hide in
+// a tool that has changed few records, or that reads what it names only for some values. The log
+// tells records apart by the paths in a digest that is JSON, and otherwise by lines.
 //
 // The flags of package rapid apply: -rapid.checks sets the number of random messages, 100 by
 // default. Rapid keeps those that have failed in testdata/rapid.

@@ -19,7 +19,6 @@ const maxWidePairs = 10
 func (c *checker[W]) hintWideClaims(t rapid.TB) {
 	t.Helper()
 	working := filter(c.probes, (*probe).works)
-	claimsWrite := func(p *probe) bool { return p.class.Exclusive() || len(writesOf(p.class)) > 0 }
 	for _, tested := range c.source.tools {
 		own := filter(working, func(p *probe) bool { return p.call.Name == tested.Name })
 		if len(own) == 0 {
@@ -28,7 +27,8 @@ func (c *checker[W]) hintWideClaims(t rapid.TB) {
 		if c.needsEarlierCall(tested) { // Its probes do not show what it does.
 			continue
 		}
-		if claimsWrite(own[0]) && !slices.ContainsFunc(own, (*probe).writes) {
+		mayWrite := own[0].class.Exclusive() || own[0].claimsWrite()
+		if mayWrite && !slices.ContainsFunc(own, (*probe).writes) {
 			t.Logf("Hint: %s may claim too much. None of its calls changed the state, but it %s.",
 				tested.Name, claims(own[0].class))
 			continue
