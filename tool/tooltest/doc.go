@@ -56,8 +56,7 @@
 //
 // A case needs an example of its own if it takes a value that is in neither the state nor a result,
 // such as a large amount, or a list of several items that fit. So does one with three arguments
-// that must fit, if the tool gives the same error for each. Arguments are also seldom fitted if the
-// error quotes a value of the record that is not an argument, as in "the job needs a macOS runner".
+// that must fit, if the tool gives the same error for each.
 //
 // A state that takes several calls to reach, such as two cancelled orders, is seldom tried. Put
 // such records into the fresh world. A special record needs an example that reads it if its name is

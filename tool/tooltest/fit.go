@@ -131,11 +131,11 @@ func (f *fitter) survey(example lead, s *slot) []lead {
 	return children
 }
 
-// slotsToRepair returns the free slots that can cause the outcome of a lead, or all of them if no
-// slot is known to.
+// slotsToRepair returns the free slots that can cause the outcome of a lead, or all of them if none
+// is known to. That includes an error that quotes the record, and so seems to come from its id.
 func (f *fitter) slotsToRepair(l lead) []*slot {
 	canCause := func(s *slot) bool { return slices.Contains(f.errors[s], l.outcome) }
-	if slices.ContainsFunc(l.form.slots, canCause) {
+	if slices.ContainsFunc(l.free, canCause) {
 		return filter(l.free, canCause)
 	}
 	return l.free

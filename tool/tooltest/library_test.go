@@ -24,9 +24,10 @@ import (
 // A library has tools whose arguments must fit together: a loan, one of its copies, and an account
 // of its member. Only the last member has a deposit, and no example names that member.
 type library struct {
-	mu   sync.Mutex
-	rows map[string]row // by table/id
-	late bool           // see branch
+	mu     sync.Mutex
+	rows   map[string]row // by table/id
+	late   bool           // see branch
+	quotes bool
 }
 
 type row map[string]string
@@ -42,6 +43,7 @@ type branch struct {
 	digest func(rows map[string]row) string
 	terse  bool // All errors are the same.
 	late   bool // A call that empties a deposit then fails.
+	quotes bool // Errors quote values of the loan.
 }
 
 var (
@@ -60,8 +62,9 @@ var (
 		},
 	}
 
-	terse = branch{id: prefixed, digest: keyValue.digest, terse: true}
-	late  = branch{id: prefixed, digest: keyValue.digest, late: true}
+	terse   = branch{id: prefixed, digest: keyValue.digest, terse: true}
+	late    = branch{id: prefixed, digest: keyValue.digest, late: true}
+	quoting = branch{id: prefixed, digest: keyValue.digest, quotes: true}
 )
 
 func prefixed(table string, n int) string {
@@ -84,7 +87,7 @@ func (b branch) open() (*library, error) {
 	last := b.id("members", memberCount-1)
 	add("members", memberCount-1, row{"town": "Leeds", "deposit": "low"})
 	add("accounts", loanCount-1, row{"member": last, "kind": "deposit"})
-	return &library{rows: rows, late: b.late}, nil
+	return &library{rows: rows, late: b.late, quotes: b.quotes}, nil
 }
 
 func (l *library) run(name string, in arguments) (string, error) {
@@ -103,6 +106,9 @@ func (l *library) run(name string, in arguments) (string, error) {
 	loan, account := l.rows["loans/"+in.Loan], l.rows["accounts/"+in.Account]
 	if loan["status"] != "out" {
 		return "", fmt.Errorf("the loan %s is not out", in.Loan)
+	}
+	if l.quotes && account["member"] != loan["member"] {
+		return "", fmt.Errorf("the loan needs an account of %s", loan["member"])
 	}
 	if l.rows["copies/"+in.Copy]["loan"] != in.Loan {
 		return "", fmt.Errorf("the copy %s is not in this loan", in.Copy)
@@ -183,6 +189,7 @@ func TestFindsArgumentsThatFitTogether(t *testing.T) {
 	assert.Equal(t, 1, timesFound(t, keyValue.check, hiddenWrite, 1))
 	assert.Equal(t, 1, timesFound(t, relational.check, hiddenRead, 1))
 	assert.Equal(t, 1, timesFound(t, late.check, failingWrite, 1))
+	assert.Equal(t, 1, timesFound(t, quoting.check, hiddenWrite, 1))
 }
 
 func TestTheLogNamesTheToolThatHidesAMistake(t *testing.T) {
