@@ -35,8 +35,8 @@ import (
 //
 // Give the calls that a body makes a gate of their own. At that of their parent, they come after all
 // earlier calls. One gets [ErrBusy] as soon as its wait leads to its parent, directly or through
-// others, and [ErrAbsent] if only its parents have run for the time of [Patience]. Work that the
-// parent does not wait for needs [Detach].
+// others. For its [Patience], a call whose inner call waits here does not count as running. Work
+// that the parent does not wait for needs [Detach].
 type Gate struct {
 	options
 	limiter *permit.Limiter

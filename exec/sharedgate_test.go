@@ -105,6 +105,28 @@ func TestE17AnInnerCallFollowsTheCallsAheadOfIt(t *testing.T) {
 	})
 }
 
+// Both workers of the framework run a sub-agent, so it cannot start the edit.
+func TestE17InnerCallsOfSeveralParentsDoNotWaitForeverForAnAbsentOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		g := newGate(t)
+		agents, edit := []*exec.Place{reserve(g, subAgent), reserve(g, subAgent)}, reserve(g, plan.Writes("k"))
+		var framework sync.WaitGroup
+		for _, agent := range agents {
+			framework.Go(func() {
+				runAt(t, ctx, agent, func(body context.Context) error {
+					_, err := reserve(g, plan.Reads("k")).Enter(body)
+					assert.ErrorIs(t, err, exec.ErrAbsent)
+					return nil
+				})
+			})
+		}
+		framework.Wait()
+		runAt(t, t.Context(), edit, takes(0))
+	})
+}
+
 // The framework has two workers, and the second one is busy for longer than the patience.
 func TestE17AnInnerCallWaitsForAnAbsentOneWhileAnotherRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -79,12 +79,12 @@ func (p *Place) patienceWith(by *Place, since time.Time) (timeout <-chan time.Ti
 	case paused:
 		return nil, fmt.Errorf("%w: %s", ErrPaused, by.name())
 	case expected:
-		parents := p.parentsAtGate()
-		left := g.patienceLeft(since, parents)
+		isInner := len(p.parentsAtGate()) > 0
+		left := g.patienceLeft(since, isInner)
 		if left > 0 {
 			return time.After(left), nil
 		}
-		if parents == 0 { // otherwise the framework may only be waiting for them to end
+		if !isInner { // otherwise the framework may only be waiting for p's parent to end
 			by.set(overdue)
 			g.overdue = append(g.overdue, by)
 		}
@@ -96,23 +96,40 @@ func (p *Place) patienceWith(by *Place, since time.Time) (timeout <-chan time.Ti
 }
 
 // patienceLeft returns how much longer to wait for a call that has been missed since a time. Time
-// in which other calls run does not count, because the framework may be at its limit. The parents
-// of the waiting call are no such calls: they run until its wait has ended.
-func (g *Gate) patienceLeft(since time.Time, parents int) time.Duration {
-	if g.busy > parents {
+// in which other calls run does not count, because the framework may be at its limit.
+func (g *Gate) patienceLeft(since time.Time, forInnerCall bool) time.Duration {
+	running := g.busy
+	if forInnerCall { // a parent runs for as long as its call waits, so that would never end
+		running -= g.waitingParents()
+	}
+	if running > 0 {
 		return g.patience
 	}
 	return g.patience - min(time.Since(since), time.Since(g.idle))
 }
 
-// parentsAtGate returns how many running calls of the same gate are above p.
-func (p *Place) parentsAtGate() (n int) {
-	for above := p.scope.parent; above != nil; above = above.scope.parent {
-		if above.scope.gate == p.gate && !above.returned.Load() {
-			n++
+// waitingParents returns how many running calls have an inner call that waits for its turn here.
+func (g *Gate) waitingParents() int {
+	parents := map[*holder]bool{}
+	for _, p := range g.places {
+		if p.state != arrived || p.lacksAnswer() {
+			continue
+		}
+		for _, parent := range p.parentsAtGate() {
+			parents[parent] = true
 		}
 	}
-	return n
+	return len(parents)
+}
+
+// parentsAtGate returns the running calls of the same gate that are above p.
+func (p *Place) parentsAtGate() (parents []*holder) {
+	for above := p.scope.parent; above != nil; above = above.scope.parent {
+		if above.scope.gate == p.gate && !above.returned.Load() {
+			parents = append(parents, above)
+		}
+	}
+	return parents
 }
 
 func (p *Place) waitFor(by *Place) Wait {
