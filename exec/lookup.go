@@ -81,7 +81,8 @@ func (l *Lane) lookUpAgain(c *call) {
 		_, blocked := l.admission.Blocked(other.Index)
 		verdict := l.tracker.Lookup(&other.Call)
 		startsNow := l.active+len(together) < l.limit
-		if !blocked && (verdict == stale.Outdated || verdict == stale.Doubtful && startsNow) {
+		isDue := verdict == stale.Outdated || (verdict == stale.Doubtful && startsNow)
+		if isDue && !blocked {
 			together = append(together, other)
 		}
 	}

@@ -64,9 +64,9 @@ func (c *Call) sleep(w *wait, block func()) {
 	block()
 }
 
-// isInGraph reports whether a wait is of a kind that every deadlock has one of.
+// isInGraph reports whether the graph must record a wait. Every deadlock includes such a wait.
 func (c *Call) isInGraph(w *wait) bool {
-	if w.is(forCall) { // a parent waits for the siblings of its call anyway
+	if w.is(forCall) { // a wait for a sibling adds nothing: their parent already waits for both
 		return c.parent != nil && w.other.parent != c.parent
 	}
 	keepsPermits := w.is(forClaims) && c.limit.held.Load()
