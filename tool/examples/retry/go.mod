@@ -4,7 +4,7 @@ go 1.26.1
 
 require (
 	github.com/cenkalti/backoff/v5 v5.0.3
-	github.com/keywave-go/keywave v0.0.0-20261226031327-d7951d883836
+	github.com/keywave-go/keywave v0.0.0-20261226040227-08e71ee36e33
 )
 
 require (
