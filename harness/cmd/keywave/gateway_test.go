@@ -54,7 +54,7 @@ func connect(t *testing.T, command, config, dir string, stderr *bytes.Buffer) *s
 func connectTo(t *testing.T, server *exec.Cmd) *sdk.ClientSession {
 	client := sdk.NewClient(&sdk.Implementation{Name: "test", Version: "1"}, nil)
 	session, err := client.Connect(t.Context(), &sdk.CommandTransport{Command: server}, nil)
-	require.NoError(t, err)
+	require.NoError(t, err, "standard error: %v", server.Stderr)
 	t.Cleanup(func() { session.Close() })
 	return session
 }

@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -91,6 +92,9 @@ const releasedMCPLine = "mcp --config $CONFIG --allow counter__add --deny counte
 
 // releasedCommand returns the command for a line, in a directory with the files that lines name.
 // The make target compat also runs the tests with the release itself, in KEYWAVE_RELEASED.
+//
+// The command and its server run without garbage collection. In Go 1.26 and 1.27, a collection that
+// stops the world just as a goroutine begins to read standard input can stall a process for a minute.
 func releasedCommand(t *testing.T, line string) *exec.Cmd {
 	self, err := os.Executable()
 	require.NoError(t, err)
@@ -126,17 +130,20 @@ func releasedCommand(t *testing.T, line string) *exec.Cmd {
 		case "$CONFIG":
 			use := []any{map[string]string{"key": "count"}}
 			rules := map[string]any{"read": map[string]any{"reads": use}, "add": map[string]any{"writes": use}}
+			env := map[string]string{"KEYWAVE_TEST_SERVER": filepath.Join(dir, "count"), "GOGC": "off"}
 			args[i] = writeConfig(t, map[string]any{"counter": map[string]any{
-				"command": self, "env": map[string]string{"KEYWAVE_TEST_SERVER": filepath.Join(dir, "count")},
-				"keywave": map[string]any{"rules": rules},
+				"command": self, "env": env, "keywave": map[string]any{"rules": rules},
 			}})
 		}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	t.Cleanup(cancel)
 	cmd := exec.CommandContext(ctx, cmp.Or(os.Getenv("KEYWAVE_RELEASED"), self), args...)
+	// At SIGQUIT, a command that hangs prints its goroutines.
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGQUIT) }
+	cmd.WaitDelay = 10 * time.Second
 	cmd.Dir, cmd.Stderr = dir, new(bytes.Buffer)
-	cmd.Env = append(os.Environ(), "KEYWAVE_TEST_COMMAND=1", "KEYWAVE_STATE_DIR="+t.TempDir(),
+	cmd.Env = append(os.Environ(), "GOGC=off", "KEYWAVE_TEST_COMMAND=1", "KEYWAVE_STATE_DIR="+t.TempDir(),
 		"OPENAI_MODEL=m", "OPENAI_BASE_URL="+url, "OPENAI_API_KEY=secret", "GORACE=atexit_sleep_ms=0")
 	return cmd
 }
