@@ -113,3 +113,21 @@ func TestAGateForgetsItsLookups(t *testing.T) {
 		}
 	})
 }
+
+func TestE18PassingAnotherTenantDoesNotPlanAllCallsAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const waiting = 200
+		g := newGate(t, exec.In(exec.NewDomain()), byTenant)
+		var framework sync.WaitGroup
+		defer framework.Wait()
+		for range waiting {
+			p := reserve(g, plan.Writes("cart"))
+			framework.Go(func() { runAt(t, as(t.Context(), "a"), p, takes(time.Second)) })
+		}
+		synctest.Wait()
+		allocations := testing.AllocsPerRun(10, func() {
+			runAt(t, as(t.Context(), "b"), reserve(g, plan.Reads("cart")), takes(0))
+		})
+		assert.Less(t, allocations, float64(waiting))
+	})
+}
