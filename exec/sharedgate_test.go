@@ -269,3 +269,44 @@ func TestE13CallsOfAnyDepthAtSharedGatesDoNotHang(t *testing.T) {
 		})
 	}
 }
+
+// After the relink, the edit no longer waits for the parent. Only the inner call makes it notice that.
+func TestE17AWaitThatHasEndedIsPartOfNoCycle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, target := newGate(t), "a"
+		relink, parent := reserve(g, plan.Call{}), reserve(g, plan.Writes("a"))
+		edit := g.Reserve("edit", func() plan.Call { return plan.Writes(target) })
+		var framework sync.WaitGroup
+		framework.Go(func() { runAt(t, t.Context(), edit, takes(0)) })
+		synctest.Wait()
+		enter(t, relink)
+		target = "k"
+		relink.Leave()
+		runAt(t, t.Context(), parent, func(body context.Context) error {
+			synctest.Wait()
+			runAt(t, body, reserve(g, plan.Reads("k")), takes(0))
+			return nil
+		})
+		framework.Wait()
+	})
+}
+
+// A yielding call stands in the graph of waits with a new holder after each look.
+func TestE13AnInnerCallBehindAYieldingOneDoesNotDeadlock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGate(t, exec.Group(semaphore.NewWeighted(1), "edit"))
+		parent, yielding := reserve(g, subAgent), reserve(g, plan.Writes("k"))
+		var framework sync.WaitGroup
+		runAt(t, t.Context(), parent, func(body context.Context) error {
+			framework.Go(func() {
+				_, err := yielding.EnterYielding(t.Context(), time.Minute)
+				assert.NoError(t, err)
+				yielding.Leave()
+			})
+			synctest.Wait()
+			runAt(t, body, g.Reserve("read", func() plan.Call { return plan.Reads("k") }), takes(0))
+			return nil
+		})
+		framework.Wait()
+	})
+}

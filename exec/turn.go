@@ -48,22 +48,21 @@ func (p *Place) waitBehind(ctx context.Context, by *Place, since time.Time) erro
 	p.report(Waiting, p.waitFor(by))
 	// These are taken with the lock held, so that no change is missed before the select.
 	own, next := p.changes(), by.changes()
-	sleep := func(ctx context.Context) {
-		select {
-		case <-own:
-		case <-next:
-		case <-timeout:
-		case <-ctx.Done():
-		}
-	}
 	if !by.state.inUse() || by.lacksAnswer() { // p waits for it to come or to answer, not to end
-		p.unlocked(func() { sleep(ctx) })
+		p.unlocked(func() {
+			select {
+			case <-own:
+			case <-next:
+			case <-timeout:
+			case <-ctx.Done():
+			}
+		})
 		return nil
 	}
 	// If a body has made a call at this gate, the wait can be part of a cycle through that body.
 	waiter, awaited := &p.holder.permits, &by.holder.permits
 	var deadlocked bool
-	p.unlocked(func() { deadlocked = waiter.WaitForCall(ctx, awaited, sleep) })
+	p.unlocked(func() { deadlocked = waiter.WaitForCall(ctx, awaited, own, next) })
 	if deadlocked {
 		return fmt.Errorf("%w: %s is part of the call that has made it, and would wait forever for %s: "+
 			"give it a gate of its own, or the context of exec.Detach", ErrBusy, p.name(), by.name())

@@ -36,7 +36,7 @@ func (c *testCall) callsAndAwaits(other *testCall) (end func()) {
 	ctx, cancel := context.WithCancel(c.t.Context())
 	go func() {
 		inner := newCall(c.t, Needs{Parent: &c.Call})
-		deadlocked := inner.WaitForCall(ctx, &other.Call, func(ctx context.Context) { <-ctx.Done() })
+		deadlocked := inner.WaitForCall(ctx, &other.Call, nil, nil)
 		c.wasRefused.Store(deadlocked)
 	}()
 	synctest.Wait()
@@ -278,7 +278,7 @@ func TestOnlyTheWaitOfAnInnerCallIsRefused(t *testing.T) {
 				parent.callsAndAwaits(between)
 			}
 			go func() {
-				assert.False(t, between.WaitForCall(t.Context(), &parent.Call, func(ctx context.Context) { <-ctx.Done() }))
+				assert.False(t, between.WaitForCall(t.Context(), &parent.Call, nil, nil))
 			}()
 			synctest.Wait()
 			if innerIsLast {

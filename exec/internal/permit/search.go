@@ -94,6 +94,8 @@ func (s *search) visit(c *Call) *node {
 		s.needCall(n, inner)
 	}
 	switch {
+	case n.wait.is(forCall) && n.wait.hasEnded():
+		// The goroutine has yet to withdraw this wait. If it must wait again, it searches itself.
 	case n.wait.is(forCall):
 		// This comes before the look at the other call's wait. So either this search sees its next
 		// wait, or that call sees the mark and searches itself.

@@ -14,6 +14,8 @@ type wait struct {
 	ahead  Ahead   // with forClaims
 	other  *Call   // with forCall
 	wake   func()  // ends the sleep; nil with forClaims
+
+	ends [3]<-chan struct{} // with forCall: the sleep ends when one of them is closed
 }
 
 type waitKind uint8
@@ -27,6 +29,18 @@ const (
 // is reports whether there is a wait, and of this kind.
 func (w *wait) is(kind waitKind) bool { return w != nil && w.kind == kind }
 
+// hasEnded reports whether the call is about to wake from a wait for another one.
+func (w *wait) hasEnded() bool {
+	for _, end := range w.ends {
+		select {
+		case <-end:
+			return true
+		default:
+		}
+	}
+	return false
+}
+
 // An Ahead returns the calls that hold claims for which a call waits, directly or through other
 // waiting calls. If known is false, it may also wait for any other call with claims. An Ahead is
 // called with the lock of the graph held.
@@ -39,12 +53,21 @@ func (c *Call) WaitForClaims(ahead Ahead, block func()) {
 	c.sleep(&wait{kind: forClaims, ahead: ahead}, block)
 }
 
-// WaitForCall calls block, in which the call waits until another one has ended. In a deadlock that
-// has no other remedy, it cancels the context of block for an inner call, and reports that.
-func (c *Call) WaitForCall(ctx context.Context, other *Call, block func(context.Context)) (deadlocked bool) {
+// WaitForCall is for a call that cannot go on before another one has ended. It returns when one of
+// the two has changed, or ctx is done. In a deadlock that has no other remedy, it returns true for
+// an inner call.
+func (c *Call) WaitForCall(ctx context.Context, other *Call, changed, otherChanged <-chan struct{}) (deadlocked bool) {
 	waitCtx, wake := context.WithCancel(ctx)
 	defer wake()
-	c.sleep(&wait{kind: forCall, other: other, wake: wake}, func() { block(waitCtx) })
+	w := &wait{kind: forCall, other: other, wake: wake}
+	w.ends = [...]<-chan struct{}{changed, otherChanged, waitCtx.Done()}
+	c.sleep(w, func() {
+		select {
+		case <-changed:
+		case <-otherChanged:
+		case <-waitCtx.Done():
+		}
+	})
 	return waitCtx.Err() != nil && ctx.Err() == nil
 }
 
