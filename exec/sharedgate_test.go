@@ -310,3 +310,19 @@ func TestE13AnInnerCallBehindAYieldingOneDoesNotDeadlock(t *testing.T) {
 		framework.Wait()
 	})
 }
+
+// The bystander waits for the build and then for the parent. Its own parent is part of no cycle.
+func TestE17OnlyACallWhoseParentIsInTheCycleIsRefused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGate(t)
+		agent, parent, build := reserve(g, subAgent), reserve(g, plan.Writes("a")), reserve(g, plan.Writes("b"))
+		inAgent, bystander := enter(t, agent), reserve(g, plan.Reads("a", "b"))
+		var framework sync.WaitGroup
+		framework.Go(func() { runAt(t, t.Context(), build, takes(time.Second)) })
+		framework.Go(func() { runAt(t, inAgent, bystander, takes(0)) })
+		_, err := reserve(g, plan.Writes("a")).Enter(enter(t, parent))
+		assert.ErrorIs(t, err, exec.ErrBusy)
+		parent.Leave()
+		framework.Wait()
+	})
+}

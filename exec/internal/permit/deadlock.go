@@ -88,9 +88,10 @@ func lendPermit(n need) (rest func()) {
 	return func() {}
 }
 
-// refuseWait makes [Call.WaitForCall] fail for an inner call, whose wait is the cause of the cycle.
+// refuseWait makes [Call.WaitForCall] fail for an inner call whose parent is part of the cycle. To
+// refuse another call on the way would not help: the inner call would wait for the next one.
 func refuseWait(n need) (rest func()) {
-	if !n.of.wait.is(forCall) || !n.of.call.isInGraph(n.of.wait) {
+	if !n.of.wait.is(forCall) || !n.of.holdsUpParent {
 		return nil
 	}
 	n.of.call.wake() // with the lock, or a second search could refuse another call of the cycle

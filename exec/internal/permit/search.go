@@ -14,6 +14,8 @@ type node struct {
 	wait  *wait // nil: it is not asleep itself
 	needs []need
 	live  bool // it is not stuck
+
+	holdsUpParent bool // a call above it is stuck too, and the search has come from there
 }
 
 // A need is met when any one of some calls ends. Only that for a permit can have several.
@@ -49,6 +51,9 @@ func unmetNeeds(c *Call) []need {
 	for i := 0; i < len(unmet); i++ {
 		for _, stuck := range unmet[i].anyOf {
 			inCycle = inCycle || stuck == start
+			if _, isBelow := unmet[i].of.call.below[stuck.call]; isBelow {
+				stuck.holdsUpParent = true
+			}
 			if !seen[stuck] {
 				seen[stuck] = true
 				unmet = stuck.appendUnmet(unmet)
