@@ -50,7 +50,7 @@ type Gate struct {
 	tracker   stale.Tracker
 	reserved  int       // how many places there have been
 	busy      int       // how many calls have their turn
-	idle      time.Time // when the last of them has left
+	idle      time.Time // when the last of them has left, or begun to wait for an inner call
 	overdue   []*Place  // calls that others have waited for in vain
 	givenUp   []*Place  // those of them that have lost their place, until a conflicting call passes them
 }

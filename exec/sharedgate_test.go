@@ -326,3 +326,47 @@ func TestE17OnlyACallWhoseParentIsInTheCycleIsRefused(t *testing.T) {
 		framework.Wait()
 	})
 }
+
+// The framework's two workers have the sub-agent and the read, so it cannot start the edit.
+func TestE17AnInnerCallDoesNotWaitForeverBehindOneThatWaitsForAnAbsentOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		g := newGate(t)
+		agent, edit, read := reserve(g, subAgent), reserve(g, plan.Writes("k")), reserve(g, plan.Reads("k"))
+		var framework sync.WaitGroup
+		framework.Go(func() {
+			_, err := read.Enter(ctx)
+			assert.ErrorIs(t, err, exec.ErrAbsent)
+		})
+		runAt(t, ctx, agent, func(body context.Context) error {
+			_, err := reserve(g, plan.Writes("k")).Enter(body)
+			assert.ErrorIs(t, err, exec.ErrAbsent)
+			return nil
+		})
+		framework.Wait()
+		runAt(t, ctx, reserve(g, plan.Free()), takes(0))
+		runAt(t, ctx, edit, takes(0))
+	})
+}
+
+// The second sub-agent works for a minute. Only when a patience runs out does its call wait briefly.
+func TestE17AShortWaitOfAnInnerCallDoesNotUseUpThePatience(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGate(t)
+		first, second, edit := reserve(g, subAgent), reserve(g, subAgent), reserve(g, plan.Writes("k"))
+		var framework sync.WaitGroup
+		framework.Go(func() {
+			runAt(t, t.Context(), second, func(body context.Context) error {
+				time.Sleep(30*time.Second - time.Millisecond)
+				late, behind := reserve(g, plan.Writes("x")), reserve(g, plan.Writes("x"))
+				time.AfterFunc(2*time.Millisecond, late.Skip)
+				runAt(t, body, behind, takes(30*time.Second))
+				return nil
+			})
+			runAt(t, t.Context(), edit, takes(0))
+		})
+		runAt(t, enter(t, first), reserve(g, plan.Reads("k")), takes(0))
+		framework.Wait()
+	})
+}

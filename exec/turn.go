@@ -15,11 +15,11 @@ import (
 
 // awaitTurn waits for the earlier calls that this one conflicts with.
 func (p *Place) awaitTurn(ctx context.Context) error {
-	since := time.Now()
+	since := p.beginWait()
 	for ctx.Err() == nil {
 		if p.lacksAnswer() {
 			p.refreshLookup(ctx)
-			since = time.Now()
+			since = p.beginWait()
 			continue
 		}
 		by := p.gate.blocker(p)
@@ -37,6 +37,15 @@ func (p *Place) awaitTurn(ctx context.Context) error {
 		}
 	}
 	return context.Cause(ctx)
+}
+
+// beginWait returns the time from which p's patience counts.
+func (p *Place) beginWait() time.Time {
+	now := time.Now()
+	if len(p.parentsAtGate()) > 0 { // they have run until now: see waitingParents
+		p.gate.idle = now
+	}
+	return now
 }
 
 // waitBehind waits until there can be news about the call in the way, or about p.
@@ -78,12 +87,11 @@ func (p *Place) patienceWith(by *Place, since time.Time) (timeout <-chan time.Ti
 	case paused:
 		return nil, fmt.Errorf("%w: %s", ErrPaused, by.name())
 	case expected:
-		isInner := len(p.parentsAtGate()) > 0
-		left := g.patienceLeft(since, isInner)
+		left := g.patienceLeft(since)
 		if left > 0 {
 			return time.After(left), nil
 		}
-		if !isInner { // otherwise the framework may only be waiting for p's parent to end
+		if g.busy == 0 { // otherwise the framework may only be waiting for a parent to end
 			by.set(overdue)
 			g.overdue = append(g.overdue, by)
 		}
@@ -96,18 +104,20 @@ func (p *Place) patienceWith(by *Place, since time.Time) (timeout <-chan time.Ti
 
 // patienceLeft returns how much longer to wait for a call that has been missed since a time. Time
 // in which other calls run does not count, because the framework may be at its limit.
-func (g *Gate) patienceLeft(since time.Time, forInnerCall bool) time.Duration {
-	running := g.busy
-	if forInnerCall { // a parent runs for as long as its call waits, so that would never end
-		running -= g.waitingParents()
+func (g *Gate) patienceLeft(since time.Time) time.Duration {
+	left := g.patience - min(time.Since(since), time.Since(g.idle))
+	if left > 0 { // this comes first, because counting the parents takes linear time
+		return left
 	}
+	running := g.busy - g.waitingParents()
 	if running > 0 {
 		return g.patience
 	}
-	return g.patience - min(time.Since(since), time.Since(g.idle))
+	return 0
 }
 
-// waitingParents returns how many running calls have an inner call that waits for its turn here.
+// waitingParents returns how many calls have an inner call that waits for its turn here. They do
+// not count as running, or that wait would never end.
 func (g *Gate) waitingParents() int {
 	parents := map[*holder]bool{}
 	for _, p := range g.places {
