@@ -30,13 +30,14 @@ import (
 // not entered holds nothing in the domain, so a Gate needs no Close. Its methods and those of its
 // places are safe for concurrent use. Package tool/adapter puts gates into frameworks.
 //
-// Calls of different tenants can share a gate. But only Enter shows whose a call is, so they still
-// wait for a conflicting call that has yet to enter.
+// Give each tenant a gate of its own if you can. At a common one, a call passes those of other
+// tenants. But only Enter shows whose a call is, so it still waits for a conflicting call that has
+// yet to enter. It also waits for their look-ups, which its own writes can make them repeat.
 //
-// Give the calls that a body makes a gate of their own. At that of their parent, they come after all
-// earlier calls. One gets [ErrBusy] as soon as its wait leads to its parent, directly or through
-// others. For its [Patience], a call whose inner call waits here does not count as running. Work
-// that the parent does not wait for needs [Detach].
+// Give the calls that a body makes a gate of their own too. At that of their parent, they come after
+// all earlier calls. One gets [ErrBusy] when its wait leads to its parent, directly or through
+// others, but it can still hang if an earlier look-up or an absent call depends on the parent's
+// permit. Work that the parent does not wait for needs [Detach].
 type Gate struct {
 	options
 	limiter *permit.Limiter
@@ -58,7 +59,8 @@ type Gate struct {
 // NewGate returns a Gate. Unless [Limit] is among the options, it has no limit of its own. [Admit],
 // [Flush] and [GracePeriod] are errors, because a gate does not start, record or abandon calls.
 //
-// An observer sees a call from Enter on. It must not call the gate.
+// An observer sees a call from Enter on. It must not call the gate. It can run on a goroutine of
+// the gate, where a panic ends the program.
 func NewGate(opts ...Option) (*Gate, error) {
 	g := &Gate{mu: make(chan struct{}, 1), places: map[int]*Place{}}
 	g.options = options{limit: math.MaxInt, patience: 10 * time.Second}

@@ -143,6 +143,9 @@ func Group(permits *semaphore.Weighted, tools ...string) Option {
 // conflict with the absent one get [ErrAbsent], until the next [Gate.Reserve] gives up its place.
 // If it comes after a conflicting call has passed it, it gets [ErrOvertaken].
 // A lane has no absent calls.
+//
+// A call does not count as running while one that it has made waits at the same gate. The absent
+// call then keeps its place, and each call waits for it for the whole time.
 func Patience(d time.Duration) Option {
 	return func(o *options) error {
 		if d <= 0 {

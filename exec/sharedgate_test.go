@@ -370,3 +370,36 @@ func TestE17AShortWaitOfAnInnerCallDoesNotUseUpThePatience(t *testing.T) {
 		framework.Wait()
 	})
 }
+
+// The framework's two workers have the sub-agent and the read, and it starts the edit afterwards.
+func TestE17AParentRunsWhileItsInnerCallLooksUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGate(t)
+		agent, edit, read := reserve(g, subAgent), reserve(g, plan.Writes("k")), reserve(g, plan.Reads("k"))
+		var framework sync.WaitGroup
+		framework.Go(func() { runAt(t, t.Context(), read, takes(0)) })
+		runAt(t, t.Context(), agent, func(body context.Context) error {
+			slow := func(ctx context.Context) (plan.Call, error) { return plan.Free(), sleep(ctx, time.Minute) }
+			runAt(t, body, g.ReserveContext("slow", slow), takes(0))
+			return nil
+		})
+		runAt(t, t.Context(), edit, takes(0))
+		framework.Wait()
+	})
+}
+
+func TestE17AParentThatHasLeftHidesNoRunningCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGate(t)
+		agent, build, edit := reserve(g, subAgent), reserve(g, plan.Writes("b")), reserve(g, plan.Writes("k"))
+		body := enter(t, agent)
+		var framework sync.WaitGroup
+		framework.Go(func() {
+			runAt(t, t.Context(), build, takes(time.Minute))
+			runAt(t, t.Context(), edit, takes(0))
+		})
+		time.AfterFunc(time.Second, agent.Leave)
+		runAt(t, body, reserve(g, plan.Reads("k")), takes(0))
+		framework.Wait()
+	})
+}
