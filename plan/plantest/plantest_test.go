@@ -54,7 +54,7 @@ func TestFindsBrokenAdmissions(t *testing.T) {
 		{"starts everything", "A[125]:", keyed(func(n *naive, i int) int { return -1 }), nil},
 		{"starts everything, unordered", "A[15]:", keyed(func(n *naive, i int) int { return -1 }), []Option{Unordered()}},
 		{"waits only for running calls", "A[25]:", keyed(func(n *naive, i int) int { return waitFor(n, i, "A1") }), nil},
-		{"first-fit", "A[25]:", NewFirstFit, nil},
+		{"first-fit", "A[259]:", NewFirstFit, nil},
 		{"ignores commits", "A5:", keyed(func(n *naive, i int) int { return waitFor(n, i, "A1 A2") }), nil},
 		{"lets two calls wait for each other", "A4:", keyed(func(n *naive, i int) int {
 			if other := 1 - i; len(n.calls) > 1 && i < 2 && n.calls[other].state == waiting {
