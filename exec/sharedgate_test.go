@@ -403,3 +403,21 @@ func TestE17AParentThatHasLeftHidesNoRunningCall(t *testing.T) {
 		framework.Wait()
 	})
 }
+
+// The domain does not keep these apart, because they only make calls.
+func TestE18ACallThatComesBackForAnotherTenantWaitsForItsCalls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, start := newGate(t, exec.In(exec.NewDomain()), byTenant), time.Now()
+		class := plan.Writes("k")
+		class.MakesCalls = true
+		held, passing := reserve(g, class), reserve(g, class)
+		runAt(t, as(t.Context(), "a"), held, func(context.Context) error {
+			held.Hold()
+			return nil
+		})
+		_, err := passing.Enter(as(t.Context(), "b"))
+		assert.NoError(t, err)
+		time.AfterFunc(time.Minute, passing.Leave)
+		assert.Equal(t, time.Minute, runAt(t, as(t.Context(), "b"), held, takes(0)).Sub(start))
+	})
+}
