@@ -36,8 +36,8 @@ import (
 //
 // Give the calls that a body makes a gate of their own too. At that of their parent, they come after
 // all earlier calls. One gets [ErrBusy] when its wait leads to its parent, directly or through
-// others, but it can still hang if an earlier look-up or an absent call depends on the parent's
-// permit. Work that the parent does not wait for needs [Detach].
+// others. It can still hang if the parent has a permit that an earlier look-up needs, or the call of
+// the framework's last worker. Work that the parent does not wait for needs [Detach].
 type Gate struct {
 	options
 	limiter *permit.Limiter

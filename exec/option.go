@@ -145,7 +145,7 @@ func Group(permits *semaphore.Weighted, tools ...string) Option {
 // A lane has no absent calls.
 //
 // A call does not count as running while one that it has made waits at the same gate. The absent
-// call then keeps its place, and each call waits for it for the whole time.
+// call then keeps its place, and each later call waits the full time before it gets ErrAbsent.
 func Patience(d time.Duration) Option {
 	return func(o *options) error {
 		if d <= 0 {

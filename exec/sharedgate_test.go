@@ -421,3 +421,21 @@ func TestE18ACallThatComesBackForAnotherTenantWaitsForItsCalls(t *testing.T) {
 		assert.Equal(t, time.Minute, runAt(t, as(t.Context(), "b"), held, takes(0)).Sub(start))
 	})
 }
+
+func TestE17FurtherInnerCallsDoNotExtendThePatience(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, start := newGate(t), time.Now()
+		body := enter(t, reserve(g, subAgent))
+		reserve(g, plan.Writes("k"))
+		var framework sync.WaitGroup
+		framework.Go(func() {
+			time.Sleep(5 * time.Second)
+			_, err := reserve(g, plan.Reads("k")).Enter(body)
+			assert.ErrorIs(t, err, exec.ErrAbsent)
+		})
+		_, err := reserve(g, plan.Reads("k")).Enter(body)
+		assert.ErrorIs(t, err, exec.ErrAbsent)
+		assert.Equal(t, 10*time.Second, time.Since(start))
+		framework.Wait()
+	})
+}

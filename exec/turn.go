@@ -42,11 +42,28 @@ func (p *Place) awaitTurn(ctx context.Context) error {
 // beginWait returns the time from which p's patience counts.
 func (p *Place) beginWait() time.Time {
 	now := time.Now()
-	if len(p.parentsAtGate()) > 0 { // they have run until now: see waitingParents
+	if p.hasRunningParent() { // it stops counting as running now: see waitingParents
 		p.gate.idle = now
 	}
 	return now
 }
+
+// hasRunningParent reports whether p has a parent at the gate that has no other inner call waiting.
+func (p *Place) hasRunningParent() bool {
+	parents := p.parentsAtGate()
+	if len(parents) == 0 {
+		return false
+	}
+	nearest := parents[0]
+	for _, other := range p.gate.places {
+		if other != p && other.waitsForTurn() && slices.Contains(other.parentsAtGate(), nearest) {
+			return false
+		}
+	}
+	return true
+}
+
+func (p *Place) waitsForTurn() bool { return p.state == arrived && !p.lacksAnswer() }
 
 // waitBehind waits until there can be news about the call in the way, or about p.
 func (p *Place) waitBehind(ctx context.Context, by *Place, since time.Time) error {
@@ -121,7 +138,7 @@ func (g *Gate) patienceLeft(since time.Time) time.Duration {
 func (g *Gate) waitingParents() int {
 	parents := map[*holder]bool{}
 	for _, p := range g.places {
-		if p.state != arrived || p.lacksAnswer() {
+		if !p.waitsForTurn() {
 			continue
 		}
 		for _, parent := range p.parentsAtGate() {

@@ -88,8 +88,8 @@ func lendPermit(n need) (rest func()) {
 	return func() {}
 }
 
-// refuseWait makes [Call.WaitForCall] fail for an inner call whose parent is part of the cycle. To
-// refuse another call on the way would not help: the inner call would wait for the next one.
+// refuseWait makes [Call.WaitForCall] fail for an inner call whose parent is part of the cycle.
+// Another call on the way is not its cause, and refusing that one may not end it.
 func refuseWait(n need) (rest func()) {
 	if !n.of.wait.is(forCall) || !n.of.holdsUpParent {
 		return nil
