@@ -31,13 +31,14 @@ import (
 // places are safe for concurrent use. Package tool/adapter puts gates into frameworks.
 //
 // Give each tenant a gate of its own if you can. At a common one, a call passes those of other
-// tenants. But only Enter shows whose a call is, so it still waits for a conflicting call that has
-// yet to enter. It also waits for their look-ups, which its own writes can make them repeat.
+// tenants, in time linear in the number of places. But only Enter shows whose a call is, so it still
+// waits for a conflicting call that has yet to enter. It also waits for the look-ups of other
+// tenants, and its writes can make them repeat those.
 //
 // Give the calls that a body makes a gate of their own too. At that of their parent, they come after
 // all earlier calls. One gets [ErrBusy] when its wait leads to its parent, directly or through
-// others. It can still hang if the parent has a permit that an earlier look-up needs, or the call of
-// the framework's last worker. Work that the parent does not wait for needs [Detach].
+// others. It can still hang if an earlier look-up, or the framework's last worker, waits for the
+// parent's permit. Work that the parent does not wait for needs [Detach].
 type Gate struct {
 	options
 	limiter *permit.Limiter
