@@ -439,3 +439,58 @@ func TestE17FurtherInnerCallsDoNotExtendThePatience(t *testing.T) {
 		framework.Wait()
 	})
 }
+
+// The call of c is the last conflict of the one that comes back, and hides that of b from the queue.
+func TestE18ACallThatPassesOneTenantStillWaitsForALaterCallOfItsOwn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, start := newGate(t, exec.In(exec.NewDomain()), byTenant), time.Now()
+		class := plan.Writes("k")
+		class.MakesCalls = true
+		enterAs := func(tenant string) *exec.Place {
+			p := reserve(g, class)
+			_, err := p.Enter(as(t.Context(), tenant))
+			assert.NoError(t, err)
+			return p
+		}
+		held := enterAs("a")
+		held.Hold()
+		own, foreign := enterAs("b"), enterAs("c")
+		defer foreign.Leave()
+		time.AfterFunc(time.Minute, own.Leave)
+		assert.Equal(t, time.Minute, runAt(t, as(t.Context(), "b"), held, takes(0)).Sub(start))
+	})
+}
+
+func TestE17AnAbsentCallKeepsItsPlaceWhileAParentWaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGate(t)
+		agent, edit := reserve(g, subAgent), reserve(g, plan.Writes("k"))
+		body := enter(t, agent)
+		for range 2 { // a retry must not pass the edit
+			_, err := reserve(g, plan.Writes("k")).Enter(body)
+			assert.ErrorIs(t, err, exec.ErrAbsent)
+		}
+		agent.Leave()
+		runAt(t, t.Context(), edit, takes(0))
+	})
+}
+
+func TestE17PatienceBeginsAfterTheLookupOfAnInnerCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGate(t)
+		body := enter(t, reserve(g, subAgent))
+		reserve(g, plan.Writes("k"))
+		read := reserve(g, plan.Reads("k"))
+		slow := func(ctx context.Context) (plan.Call, error) { return plan.Reads("k"), sleep(ctx, 25*time.Second) }
+		var framework sync.WaitGroup
+		framework.Go(func() {
+			_, err := g.ReserveContext("slow", slow).Enter(body)
+			assert.ErrorIs(t, err, exec.ErrAbsent)
+		})
+		ctx, cancel := context.WithTimeout(t.Context(), 34*time.Second) // just before the patience ends
+		defer cancel()
+		_, err := read.Enter(ctx)
+		assert.ErrorIs(t, err, context.DeadlineExceeded)
+		framework.Wait()
+	})
+}

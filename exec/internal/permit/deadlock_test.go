@@ -330,3 +330,19 @@ func TestCallsWithoutNestingDoNotTakeTheLockOfTheGraph(t *testing.T) {
 		}
 	})
 }
+
+// The call between has been woken, but its goroutine has yet to run.
+func TestAWaitThatHasEndedClosesNoCycle(t *testing.T) {
+	for i := range len(wait{}.ends) {
+		inBubble(t, func(t *testing.T) {
+			parent, between := start(t, Needs{}), newCall(t, Needs{})
+			closed := make(chan struct{})
+			close(closed)
+			ended := &wait{kind: forCall, other: &parent.Call}
+			ended.ends[i] = closed
+			between.wait.Store(ended)
+			parent.callsAndAwaits(between)
+			assert.False(t, parent.wasRefused.Load())
+		})
+	}
+}
