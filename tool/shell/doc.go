@@ -18,10 +18,16 @@
 // its output so far. A command that takes more than half a second reports its last lines with
 // [tool.Report]. It has no input and no terminal, and git opens no editor in it.
 //
-// If a terminal would hide more than 1 KiB of the output, such as colours and the earlier states of
-// a progress bar, the model gets only what a terminal would show, and a note that says so. The value
-// has the same text only if the output is longer than 32 KiB. As on a terminal, lines that end with
-// CR alone overwrite each other, so the model needs cat -v or the read tool for such a file.
+// The model reads the output as it was printed, with two exceptions that apply only if they save
+// more than 1 KiB. A note then says so. The value has the same text only if the output is longer
+// than 32 KiB.
+//
+//   - Colour codes are left out.
+//   - Of a line that is redrawn 20 times or more, the last frame is kept. If its frames only end with
+//     CR, they can also be the rows of a file. Such a line stays whole unless the output is too long,
+//     and then keeps 4 KiB of each end.
+//
+// Both are looked for in the first and the last 2 MiB.
 //
 // Linux takes commands of less than 128 KiB, and macOS of 1 MiB with the environment.
 //

@@ -1,7 +1,6 @@
 package shell
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -11,7 +10,6 @@ import (
 	"time"
 
 	"github.com/keywave-go/keywave/tool"
-	"github.com/keywave-go/keywave/tool/internal/clip"
 	"github.com/keywave-go/keywave/tool/text"
 )
 
@@ -54,84 +52,48 @@ func (out output) text() string {
 
 // A capture takes the output of a command. It is safe for concurrent use.
 type capture struct {
-	mu       sync.Mutex
-	raw      ends
-	terminal *terminal
-	crlfs    int // the terminal drops their CR, but they are ordinary text
+	mu   sync.Mutex
+	kept ends
 }
-
-func newCapture() *capture { return &capture{terminal: newTerminal()} }
 
 func (c *capture) Write(p []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.terminal.write(p)
-	c.crlfs += bytes.Count(p, []byte("\r\n"))
-	return c.raw.Write(p)
+	return c.kept.Write(p)
 }
 
-func (c *capture) shown() string {
+func (c *capture) excerpt() excerpt {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.terminal.text().String()
+	return c.kept.excerpt()
 }
 
-// maxHidden is how many bytes that a terminal would not show can stay in the model's text. A few
-// cost little, and can be what the model is looking for.
+// maxEnd is how many bytes a result has of each end of the output.
+const maxEnd = 16 << 10
+
+// maxHidden is how many bytes of colour codes and frames can stay in the model's text. A few cost
+// little, and can be what the model is looking for.
 const maxHidden = 1 << 10
 
-// result returns the output for programs, and a condensed one for the model if much of it is
-// hidden. Programs get that too if the whole output is too long.
+// result returns the output for programs, and a condensed one for the model if that is much
+// shorter. Programs get that too if the whole output is too long.
 func (c *capture) result() (value, condensed string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	shown := c.terminal.text()
-	hidden := c.raw.size() - c.crlfs - shown.size()
-	if hidden <= maxHidden {
-		return c.raw.String(), ""
+	printed := c.excerpt()
+	short := printed.edit(condense)
+	if short.size() > 2*maxEnd {
+		short = short.edit(func(text string) string { return mapLines(text, clipFrames) })
 	}
-	const note = "[%d bytes that a terminal would not show are left out; cat -v shows them.]\n"
-	condensed = fmt.Sprintf(note, hidden) + shown.String()
-	if c.raw.size() > 2*maxEnd {
+	hidden := printed.size() - short.size()
+	if hidden <= maxHidden {
+		return printed.within(maxEnd), ""
+	}
+	const note = "[%d bytes of colour codes and of lines that overwrite themselves are left out; " +
+		"cat -v shows them.]\n"
+	condensed = fmt.Sprintf(note, hidden) + short.within(maxEnd)
+	if printed.size() > 2*maxEnd {
 		return condensed, condensed
 	}
-	return c.raw.String(), condensed
-}
-
-// ends keeps the beginning and the end of what is written to it.
-type ends struct {
-	head, tail []byte
-	left       int // bytes between them that are gone
-}
-
-const maxEnd = 16 << 10 // bytes that are kept of each end
-
-func (e *ends) Write(p []byte) (int, error) {
-	n := min(len(p), maxEnd-len(e.head))
-	e.head = append(e.head, p[:n]...)
-	e.tail = append(e.tail, p[n:]...)
-	if gone := len(e.tail) - maxEnd; gone > maxEnd { // not at each write
-		e.tail = slices.Delete(e.tail, 0, gone)
-		e.left += gone
-	}
-	return len(p), nil
-}
-
-// size returns how many bytes were written.
-func (e *ends) size() int { return len(e.head) + e.left + len(e.tail) }
-
-func (e *ends) clone() *ends { return &ends{slices.Clone(e.head), slices.Clone(e.tail), e.left} }
-
-func (e *ends) String() string {
-	tail, left := e.tail, e.left
-	if gone := len(tail) - maxEnd; gone > 0 {
-		tail, left = tail[gone:], left+gone
-	}
-	kept := string(e.head) + string(tail)
-	if left > 0 {
-		kept, _ = clip.Join(string(e.head), left, string(tail))
-	}
-	return strings.ToValidUTF8(kept, "\uFFFD")
+	return printed.within(maxEnd), condensed
 }
 
 // report reports the last lines whenever they have changed, until stop is called. Each report is
@@ -146,7 +108,8 @@ func (c *capture) report(ctx context.Context) (stop func()) {
 				return
 			case <-time.After(min(time.Second/2+time.Since(start)/60, 5*time.Second)):
 			}
-			if lines := lastLines(c.shown()); lines != last {
+			lines := lastLines(condense(c.excerpt().within(maxEnd)))
+			if lines != last {
 				tool.Report(ctx, lines)
 				last = lines
 			}

@@ -18,7 +18,7 @@ import (
 
 // run runs a command, and ends all processes that it has started.
 func run(ctx context.Context, bash, dir, command string, o options) (output, error) {
-	text := newCapture()
+	text := new(capture)
 	cmd := bashCommand(bash, command)
 	cmd.Dir, cmd.Env = dir, append(environment(), machine.Env()...)
 	cmd.Env = append(cmd.Env, "PWD="+bashPath(dir)) // bash believes a PWD with links

@@ -78,7 +78,7 @@ func TestLongOutputKeepsItsEnds(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, 1, n)
 	}
-	assert.Contains(t, e.String(), "x\n[… 49152 bytes …]\nx")
+	assert.Contains(t, e.excerpt().within(maxEnd), "x\n[… 49152 bytes …]\nx")
 }
 
 // gone waits until the process whose id a command has written does not run any more.

@@ -1,0 +1,84 @@
+package shell
+
+import (
+	"regexp"
+	"strings"
+	"unicode/utf8"
+)
+
+// Output is not played on a terminal, because a CR is also data: whatever a command prints behind
+// the last column of a CRLF file would overwrite the row. Whole frames are left out or kept.
+
+var (
+	// colourCode includes the erasing that grep and gcc add to each code.
+	colourCode = regexp.MustCompile(`\x1b\[[0-9;:]*m(\x1b\[K)?`)
+
+	// rewind matches what takes the cursor back within a line, or back to the line just ended.
+	rewind = regexp.MustCompile(`\r+|\x08+|\x1b\[[01]?G|\r?\n\x1b\[1?A`)
+)
+
+const (
+	minFrames = 20      // of a line that is redrawn; paste can join a few CRLF files
+	maxFrames = 4 << 10 // bytes that clipFrames keeps of each end of a line
+)
+
+// withoutEarlierFrames returns a line that is redrawn again and again without the frames that later
+// ones replace. Any other line stays as it is.
+func withoutEarlierFrames(line string) string {
+	if mayBeRecords(line) {
+		return line
+	}
+	var kept strings.Builder
+	start, replaced := 0, 0
+	for _, at := range rewind.FindAllStringIndex(strings.TrimRight(line, "\b\r\n "), -1) {
+		frame, back := line[start:at[0]], line[at[0]:at[1]]
+		partlyStays := back[0] == '\b' && len(back) < utf8.RuneCountInString(frame)
+		if partlyStays {
+			kept.WriteString(frame + back)
+		} else {
+			replaced++
+		}
+		start = at[1]
+	}
+	if replaced < minFrames {
+		return line
+	}
+	return kept.String() + line[start:]
+}
+
+// mayBeRecords reports whether a line can be the rows of a file whose lines end with CR alone, or
+// that has lost its LFs. A progress bar that ends each frame with CR looks the same.
+func mayBeRecords(line string) bool {
+	return !strings.HasPrefix(line, "\r") && !strings.ContainsAny(line, "\b\x1b")
+}
+
+// clipFrames leaves out the middle of a line with many CRs. It is for an output that must be cut
+// anyway, so that such a line does not crowd out the others.
+func clipFrames(line string) string {
+	if strings.Count(line, "\r") < minFrames {
+		return line
+	}
+	return excerpt{head: line}.within(maxFrames)
+}
+
+// mapLines replaces each line of a text. A line goes on if the cursor returns to it at once.
+func mapLines(text string, replace func(line string) string) string {
+	var replaced strings.Builder
+	start, end := 0, 0
+	for row := range strings.Lines(text) {
+		end += len(row)
+		rest := text[end:]
+		returns := strings.HasPrefix(rest, "\x1b[A") || strings.HasPrefix(rest, "\x1b[1A")
+		if !returns {
+			replaced.WriteString(replace(text[start:end]))
+			start = end
+		}
+	}
+	return replaced.String()
+}
+
+// condense leaves out colour codes, and the earlier frames of lines that are certainly redrawn.
+func condense(text string) string {
+	plain := colourCode.ReplaceAllLiteralString(text, "")
+	return mapLines(plain, withoutEarlierFrames)
+}
