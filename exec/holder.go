@@ -20,6 +20,7 @@ type holder struct {
 	request  Request
 	lease    Lease // nil: the call is not in the queue of a domain; fixed once the body has begun
 	permits  permit.Call
+	gaveWay  int         // how often it has given up its lease in a deadlock
 	returned atomic.Bool // the body has returned
 
 	stopWatching func() // for the loss of the lease; nil: nobody watches
@@ -85,11 +86,18 @@ func (h *holder) blocked() (Block, bool) {
 	return h.scope.tenant.declared(by), blocked
 }
 
+// maxGaveWay is how often a call gives way and then waits for its claims without permits. After
+// that it keeps them, or it could find either the claims or the permits taken forever.
+const maxGaveWay = 3
+
 // awaitLease waits until the lease is granted. report can be nil.
 func (h *holder) awaitLease(ctx context.Context, report func(Wait)) (err error) {
 	if report != nil {
 		stop := inBackground(func(done <-chan struct{}) { h.reportBlocks(done, report) })
 		defer stop()
+	}
+	if h.gaveWay <= maxGaveWay {
+		h.permits.Release() // the wait can be long, and other calls can run with them meanwhile
 	}
 	h.permits.WaitForClaims(aheadOf(h.lease), func() { err = h.lease.Wait(ctx) })
 	return err
@@ -136,6 +144,7 @@ func (h *holder) awaitPermits(ctx context.Context) error {
 	gaveWay, err := h.permits.Wait(ctx, releaseClaims)
 	if gaveWay {
 		h.lease = nil
+		h.gaveWay++
 	}
 	return err
 }

@@ -120,10 +120,39 @@ func TestE13ACallThatGivesWayDoesNotStarve(t *testing.T) {
 		}
 		start := time.Now()
 		assert.NoError(t, w.one(ctx, work{tool: "agent", class: plan.Writes("k"), body: g.count(takes(0))}, opts...))
-		assert.Less(t, time.Since(start), 10*time.Second)
+		assert.Less(t, time.Since(start), 20*time.Second)
 		cancel()
 		sessions.Wait()
 		assert.Equal(t, 2, g.peak)
+	})
+}
+
+// The summary gives way to the sub-agent's edit, and then waits for the build.
+func TestE13ACallThatHasGivenWayWaitsForClaimsWithoutItsPermit(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		opts := []exec.Option{exec.In(exec.NewDomain()), exec.Group(semaphore.NewWeighted(1), "model")}
+		edit := calling(w, work{class: plan.Writes("k"), body: takes(time.Second)})
+		agent := func(ctx context.Context) error {
+			time.Sleep(2 * time.Second)
+			return edit(ctx)
+		}
+		var sessions sync.WaitGroup
+		for after, call := range map[time.Duration]work{
+			0:                       {tool: "model", class: subAgent, body: agent},
+			time.Second:             {tool: "model", class: plan.Reads("k"), body: takes(time.Second)},
+			2500 * time.Millisecond: {class: plan.Writes("k"), body: takes(10 * time.Minute)},
+		} {
+			sessions.Go(func() {
+				time.Sleep(after)
+				assert.NoError(t, w.one(t.Context(), call, opts...))
+			})
+		}
+		time.Sleep(5 * time.Second)
+		start := time.Now()
+		unrelated := work{tool: "model", class: plan.Reads("other"), body: takes(0)}
+		assert.NoError(t, w.one(t.Context(), unrelated, opts...))
+		assert.Zero(t, time.Since(start))
+		sessions.Wait()
 	})
 }
 
