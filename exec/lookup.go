@@ -2,6 +2,7 @@ package exec
 
 import (
 	"context"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -27,7 +28,13 @@ func (l *Lane) needsLookup(c *call) bool { return l.tracker.Lookup(&c.Call) != s
 
 // lookUp runs the look-ups that the calls need, and tells the tracker their answers.
 func (l *Lane) lookUp(calls ...*call) {
-	for _, c := range l.runLookups(calls) {
+	start := time.Now()
+	lookedUp := l.runLookups(calls)
+	if len(lookedUp) > 0 {
+		rounds := (len(lookedUp)-1)/l.limit + 1
+		l.lookupTime = time.Since(start) / time.Duration(rounds)
+	}
+	for _, c := range lookedUp {
 		l.calling(c.Index, "Classify")
 		l.tracker.EndLookup(&c.Call, c.job.Classify())
 	}
@@ -91,4 +98,7 @@ func (l *Lane) lookUpAgain(c *call) {
 
 // preparesTooSlowly reports whether the lane must start no call until the last look-ups that run
 // have returned. Their calls would lose their leases during its Prepare, and look up again.
-func (l *Lane) preparesTooSlowly() bool { return l.lookingUp > 0 && l.lastPrepare >= maxParked }
+// But the wait makes the look-ups serial. Unless they are much quicker than Prepare, that costs more.
+func (l *Lane) preparesTooSlowly() bool {
+	return l.lookingUp > 0 && l.lastPrepare >= max(maxParked, 2*l.lookupTime)
+}

@@ -274,6 +274,10 @@ func TestE20ASlowPolicyDoesNotMultiplyLookups(t *testing.T) {
 				_, err := l.Submit(jobs...)
 				require.NoError(t, err)
 				require.NoError(t, wait(l))
+				if policy >= 100 && 2*query > policy {
+					assert.LessOrEqual(t, lookups.Load(), int32(5*calls), "slow look-ups overlap, and some are repeated")
+					return
+				}
 				repeated := 0
 				if policy < 100 && query > policy { // these overlap, and a few return at the same time
 					repeated = calls / 4
@@ -281,6 +285,32 @@ func TestE20ASlowPolicyDoesNotMultiplyLookups(t *testing.T) {
 				assert.InDelta(t, 2*calls, lookups.Load(), float64(repeated), "policy %d ms, look-up %d ms", policy, query)
 			})
 		}
+	}
+}
+
+func TestE20SlowLookupsOverlapUnderASlowPolicy(t *testing.T) {
+	for _, tt := range []struct {
+		calls                 int
+		policy, query, within time.Duration
+	}{
+		{32, 150 * time.Millisecond, 2 * time.Second, 35 * time.Second},
+		{8, 120 * time.Millisecond, time.Second, 8 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var jobs []exec.Job
+			for i := range tt.calls {
+				call := work{body: takes(50 * time.Millisecond), lookup: func(ctx context.Context) (plan.Call, error) {
+					return plan.Writes(fmt.Sprint(i)), sleep(ctx, tt.query)
+				}}
+				jobs = append(jobs, &slowPolicy{workJob{work: call}, tt.policy})
+			}
+			start := time.Now()
+			l := submit(t, t.Context(), nil, exec.In(exec.NewDomain()))
+			_, err := l.Submit(jobs...)
+			require.NoError(t, err)
+			require.NoError(t, wait(l))
+			assert.Less(t, time.Since(start), tt.within)
+		})
 	}
 }
 
