@@ -45,11 +45,9 @@ func (t tenant) name() string {
 	return name
 }
 
-// A scopeListener is a context to which [NewLane] reports where the calls of the lane run. Options
-// are opaque, and keywave's other packages need this to keep questions and answers in their tenant.
-type scopeListener interface {
-	LaneScope(inDomain bool, tenant string)
-}
+// Tenant says where the calls of the lane run, by its options or by the call whose body has made it.
+// name is that of their [Tenant], or empty. inDomain reports whether they have a domain at all.
+func (l *Lane) Tenant() (name string, inDomain bool) { return l.tenant.name(), l.root != nil }
 
 func (s *scope) resolveTenant(ctx context.Context) error {
 	if s.tenantOf == nil {

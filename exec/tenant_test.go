@@ -94,3 +94,30 @@ func TestWaitsShowTheKeysAsDeclared(t *testing.T) {
 		}
 	})
 }
+
+func TestALaneTellsItsTenant(t *testing.T) {
+	type place struct {
+		name     string
+		inDomain bool
+	}
+	placeOf := func(ctx context.Context, opts ...exec.Option) (p place) {
+		l, err := exec.NewLane(ctx, opts...)
+		require.NoError(t, err)
+		p.name, p.inDomain = l.Tenant()
+		require.NoError(t, wait(l))
+		return p
+	}
+	domain := exec.In(exec.NewDomain())
+	tenant := exec.Tenant(func(context.Context) (string, error) { return "a/b %", nil })
+	assert.Equal(t, place{}, placeOf(t.Context()))
+	assert.Equal(t, place{"", true}, placeOf(t.Context(), domain))
+	assert.Equal(t, place{"a/b %", true}, placeOf(t.Context(), domain, tenant))
+
+	var inherited place
+	body := func(ctx context.Context) error {
+		inherited = placeOf(ctx)
+		return nil
+	}
+	require.NoError(t, way(inLane).one(t.Context(), work{class: subAgent, body: body}, domain, tenant))
+	assert.Equal(t, place{"a/b %", true}, inherited)
+}

@@ -142,10 +142,11 @@ func (p *Pipeline) Open(ctx context.Context, t Tools, opts ...exec.Option) (*Lan
 		opts = append(opts[:len(opts):len(opts)], exec.Observe(l.breakCycles))
 	}
 	var err error
-	l.lane, err = exec.NewLane(originContext{ctx, &l.origin}, opts...)
+	l.lane, err = exec.NewLane(ctx, opts...)
 	if err != nil {
 		return nil, err
 	}
+	l.origin.Tenant, l.origin.InDomain = l.lane.Tenant()
 	return l, nil
 }
 

@@ -1,24 +1,11 @@
 package tool
 
-import (
-	"context"
-	"errors"
-)
+import "errors"
 
 // An origin says where the calls of a lane run. Pending calls store it.
 type origin struct {
 	InDomain bool   `json:"inDomain,omitempty"`
 	Tenant   string `json:"tenant,omitempty"`
-}
-
-// An originContext learns the origin of the lane that exec.NewLane makes with it.
-type originContext struct {
-	context.Context
-	origin *origin
-}
-
-func (c originContext) LaneScope(inDomain bool, tenant string) {
-	*c.origin = origin{InDomain: inDomain, Tenant: tenant}
 }
 
 // checkResume returns an error unless a message of this origin may go on in a lane with another.
