@@ -37,8 +37,10 @@ import (
 //
 // Give the calls that a body makes a gate of their own too. At that of their parent, they come after
 // all earlier calls. One gets [ErrBusy] when its wait leads to its parent, directly or through
-// others. It can still hang if an earlier look-up, or the framework's last worker, waits for the
-// parent's permit. Work that the parent does not wait for needs [Detach].
+// others, so work that the parent does not wait for needs [Detach]. It can still hang if an earlier
+// look-up, or the framework's last worker, waits for the parent's permit, or if the cycle leads
+// through a domain that is not from [NewDomain]. Inner calls that wait there for one key cost
+// quadratic time.
 type Gate struct {
 	options
 	limiter *permit.Limiter

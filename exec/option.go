@@ -115,7 +115,12 @@ func Shared(permits *semaphore.Weighted) Option {
 //
 // The limit gives way only in a deadlock, such as one of two groups whose sub-agents all wait for
 // the other group. One waiting call then borrows the permit of a sub-agent. With a domain that is
-// not from [NewDomain], this can also happen while all the sub-agents wait for claims.
+// not from [NewDomain], this can also happen while all the sub-agents wait for claims: such a domain
+// does not tell whom a call waits for.
+//
+// Do not lower the limit by taking permits while calls wait. They are expected back, so a deadlock
+// can be missed. And each inner call that has to wait looks through all holders of a full group, so
+// 1,000 sub-agents in a group of 200 cost seconds of processor time.
 //
 // A tool can be in one group. A [Job] names its tool with a method Tool() string, as the calls of
 // package tool do.
@@ -142,7 +147,8 @@ func Group(permits *semaphore.Weighted, tools ...string) Option {
 // been skipped, while no other call runs. The default is 10 seconds. After that, the calls that
 // conflict with the absent one get [ErrAbsent], until the next [Gate.Reserve] gives up its place.
 // If it comes after a conflicting call has passed it, it gets [ErrOvertaken].
-// A lane has no absent calls.
+// A lane has no absent calls. With [Gate.ReserveContext], the wait is for the first absent call, and
+// does not begin again when a later one enters.
 //
 // A call does not count as running while one that it has made waits at the same gate. The absent
 // call then keeps its place, and each later call waits the full time before it gets ErrAbsent.

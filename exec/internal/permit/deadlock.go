@@ -48,7 +48,7 @@ func (g *waitGraph) applyRemedy(c *Call) (rest func()) {
 }
 
 // giveUpClaims takes the claims from a call that has yet to get its permits. So that this call does
-// not starve, it keeps the permits that it then gets while it queues for its claims again.
+// not starve, it may keep the permits that it then gets while it queues for its claims again.
 func giveUpClaims(n need) (rest func()) {
 	if !n.of.wait.is(forClaims) {
 		return nil

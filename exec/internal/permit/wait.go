@@ -46,8 +46,8 @@ func (w *wait) hasEnded() bool {
 // called with the lock of the graph held.
 type Ahead func() (holders []*Call, known bool)
 
-// WaitForClaims calls block, in which the call waits for its claims. A call that has given up its
-// claims keeps the permits of its limiter and its group meanwhile, unless that is a deadlock too.
+// WaitForClaims calls block, in which the call waits for its claims. If the call has the permits
+// of its limiter and its group, it keeps them meanwhile, unless that is a deadlock too.
 func (c *Call) WaitForClaims(ahead Ahead, block func()) {
 	c.ReleaseShared()
 	c.sleep(&wait{kind: forClaims, ahead: ahead}, block)
@@ -88,6 +88,12 @@ func (c *Call) sleep(w *wait, block func()) {
 }
 
 // isInGraph reports whether the graph must record a wait. Every deadlock includes such a wait.
+//
+// The other calls wait for earlier calls, then for claims, then for permits, and hold nothing of a
+// later step meanwhile. Within a step they wait in a fixed order, so they alone form no cycle. That
+// takes a call that holds something of a later step: a parent, whose inner call waits, or a call
+// that has kept its permits. A search still sees the other waits, because it comes to their calls
+// through what they hold, or through who waits for them.
 func (c *Call) isInGraph(w *wait) bool {
 	if w.is(forCall) { // a wait for a sibling adds nothing: their parent already waits for both
 		return c.parent != nil && w.other.parent != c.parent
@@ -108,14 +114,24 @@ func (c *Call) wake() {
 func (c *Call) waits() bool { return c.wait.Load() != nil || c.waitsBelow.Load() > 0 }
 
 // mayCloseCycle is a quick test that spares most waits the search, which takes linear time.
+//
+// Only the last wait of a cycle needs to search, and it sees all the others (see sleep). So this must
+// be true only if w completes a cycle. A cycle that forms without a new wait, at the end of a loan,
+// is left to afterLoan.
 func (c *Call) mayCloseCycle(w *wait) bool {
 	switch w.kind {
 	case forPermits:
+		// Every cycle has a wait of the graph. And a pool that is not exhausted has a permit on its
+		// way, or a holder that is awake and will either end or make this test itself.
 		return graph.waits.Load() > 0 && c.lacksExhaustedPermit()
 	case forCall:
+		// Outside of the graph, the call holds nothing and adds no need to a parent. So a cycle can come
+		// back only through a wait for this call, and the search that began there has marked it.
 		return c.isInGraph(w) || c.awaited.Load()
 	}
-	// A cycle must come back to this call or one above it, or to something that they hold.
+	// A cycle must come back to this call or one above it, or to something that they hold: claims,
+	// for which anybody may wait, or a permit, which keeps others stuck only in an exhausted pool. This
+	// call has no claims yet, and whoever queues behind it waits for the same holders.
 	if c.isBelowClaims() {
 		return true
 	}
