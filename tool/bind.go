@@ -10,6 +10,9 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/internal/clip"
+	"github.com/keywave-go/keywave/tool/internal/rawjson"
+	"github.com/keywave-go/keywave/tool/internal/schema"
 )
 
 // bind finds the tool of the call and checks the arguments, unless it has done so for the same tool.
@@ -21,13 +24,13 @@ func (c *Invocation) bind(tools Tools, repair bool) {
 	c.Tool, c.Arguments, c.problems, c.bound = t, nil, nil, boundTool{}
 	err := c.readArguments(repair)
 	if err == nil && t != nil {
-		if c.problems = violations(t.schemas, c.Arguments); len(c.problems) > 0 {
+		if c.problems = schema.Violations(t.schemas, c.Arguments); len(c.problems) > 0 {
 			return
 		}
 		decode := func() (boundTool, error) { return t.bind(c.Arguments) }
 		if c.bound, err = safely(decode); err != nil && !repair {
 			// 2.0 is an integer in a schema, but not in package encoding/json.
-			c.Arguments = repairer{root: t.shape(), numbersOnly: true}.arguments(c.Arguments)
+			c.Arguments = schema.Repairer{Root: t.shape(), NumbersOnly: true}.Arguments(c.Arguments)
 			c.bound, err = safely(decode)
 		}
 	}
@@ -36,7 +39,7 @@ func (c *Invocation) bind(tools Tools, repair bool) {
 		err = fmt.Errorf("/%s: %s does not fit %v", strings.ReplaceAll(misfit.Field, ".", "/"), misfit.Value, misfit.Type)
 	}
 	if err != nil {
-		c.problems = []string{shorten(fmt.Sprint(err), 400)}
+		c.problems = []string{clip.Shorten(fmt.Sprint(err), 400)}
 	}
 }
 
@@ -58,10 +61,10 @@ func (c *Invocation) readArguments(repair bool) error {
 	if strings.TrimSpace(c.Call.Arguments) == "" {
 		raw = []byte("{}")
 	}
-	err := checkJSON(raw)
+	err := rawjson.Check(raw)
 	if err == nil && repair && c.Tool != nil {
-		raw = repairer{root: c.Tool.shape()}.arguments(raw)
-		err = checkJSON(raw) // the limits also hold for what was in strings
+		raw = schema.Repairer{Root: c.Tool.shape()}.Arguments(raw)
+		err = rawjson.Check(raw) // the limits also hold for what was in strings
 	}
 	if err != nil {
 		return err
@@ -113,7 +116,7 @@ func (c *Invocation) refusal(tools Tools) Result {
 	if c.Arguments != nil {
 		arguments = string(c.Arguments)
 	}
-	r.Content[0].Text += "\n- " + strings.Join(first(10, c.problems), "\n- ") + "\nThe arguments were: " + shorten(arguments, 1000)
+	r.Content[0].Text += "\n- " + strings.Join(first(10, c.problems), "\n- ") + "\nThe arguments were: " + clip.Shorten(arguments, 1000)
 	return r
 }
 

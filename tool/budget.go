@@ -97,9 +97,9 @@ func (j *job) spill(ctx context.Context, r Result) string {
 	}
 	kept, err := safely(func() (string, error) { return spill(ctx, j.call, r) })
 	if err != nil {
-		return " The whole result could not be kept: " + shorten(fmt.Sprint(err), 200)
+		return " The whole result could not be kept: " + clip.Shorten(fmt.Sprint(err), 200)
 	}
-	return " The whole result: " + shorten(kept, 200)
+	return " The whole result: " + clip.Shorten(kept, 200)
 }
 
 // limitFiles leaves out the files for which there is no room, and adds a notice that names them.
@@ -120,7 +120,7 @@ func (b *Budget) limitFiles(content []Block, room int, where string) []Block {
 	if len(dropped) == 0 {
 		return kept
 	}
-	names := shorten(strings.Join(dropped, " "), 300)
+	names := clip.Shorten(strings.Join(dropped, " "), 300)
 	notice := fmt.Sprintf("[Left out, because the files of one message can have %d bytes: %s.%s]", b.Files, names, where)
 	return append(kept, Block{Text: notice})
 }

@@ -11,6 +11,9 @@ import (
 	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/keywave-go/keywave/tool/internal/clip"
+	"github.com/keywave-go/keywave/tool/internal/rawjson"
 )
 
 // A Call is a tool call of a model.
@@ -67,14 +70,11 @@ type parser struct {
 
 type object = map[string]jsontext.Value
 
-// lenient makes a decoder accept what [checkJSON] refuses later.
-var lenient = []jsontext.Options{jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)}
-
 func (p *parser) response(v jsontext.Value) error {
 	if len(v) > MaxMessage {
 		return fmt.Errorf("it has %d bytes, and the limit is %d MiB", len(v), MaxMessage>>20)
 	}
-	if err := syntaxError(v, lenient...); err != nil {
+	if err := rawjson.SyntaxError(v, rawjson.Lenient...); err != nil {
 		return err
 	}
 	if v.Kind() == '[' {
@@ -166,10 +166,10 @@ func (p *parser) end(reason string) error {
 	}
 	if len(p.calls) == 0 && (p.cause != "" || failed.MatchString(reason)) {
 		why := strings.Trim(reason+": "+p.cause, ": ")
-		return fmt.Errorf("the provider has not completed the response: %s", shorten(why, 300))
+		return fmt.Errorf("the provider has not completed the response: %s", clip.Shorten(why, 300))
 	}
 	for i, c := range p.calls { // some servers write several calls at once
-		if i == len(p.calls)-1 || !jsontext.Value(c.Arguments).IsValid(lenient...) {
+		if i == len(p.calls)-1 || !jsontext.Value(c.Arguments).IsValid(rawjson.Lenient...) {
 			p.calls[i].CutOff = true
 		}
 	}
@@ -192,7 +192,7 @@ func (p *parser) own(calls jsontext.Value) error {
 	return each("call", calls, func(o object) error {
 		for name := range o {
 			if !slices.Contains([]string{"id", "name", "arguments", "cutOff"}, name) {
-				return fmt.Errorf("unknown name %s", shorten(strconv.Quote(name), 100))
+				return fmt.Errorf("unknown name %s", clip.Shorten(strconv.Quote(name), 100))
 			}
 		}
 		return p.add(o["id"], o["name"], o["arguments"], string(o["cutOff"]) == "true")
@@ -331,7 +331,7 @@ var hosted = []string{
 func (p *parser) items(v jsontext.Value) error {
 	answered := map[string]bool{} // a shell_call, for example, can be for the provider or the host
 	if v.Kind() == '[' {
-		for _, item := range entries(v) {
+		for _, item := range rawjson.Entries(v) {
 			if id := textAt(item, "call_id"); id != "" && strings.HasSuffix(textAt(item, "type"), "_output") {
 				answered[id] = true
 			}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/keywave-go/keywave/tool/internal/clip"
 )
 
 // A Code says how a call has ended if the result is not the tool's own.
@@ -67,10 +69,10 @@ var endings = map[Code]string{
 func ended(c Code, name string, reason any) Result {
 	how, ok := endings[c]
 	if !ok {
-		how = "ended with " + shorten(string(c), 100)
+		how = "ended with " + clip.Shorten(string(c), 100)
 	}
 	if reason != nil {
-		if why := shorten(fmt.Sprint(reason), 400); why != "" {
+		if why := clip.Shorten(fmt.Sprint(reason), 400); why != "" {
 			how += " (" + why + ")"
 		}
 	}
@@ -79,7 +81,7 @@ func ended(c Code, name string, reason any) Result {
 		effect = "It may have had an effect: check before you try again."
 	}
 	if !validName.MatchString(name) {
-		name = strconv.Quote(shorten(name, 100))
+		name = strconv.Quote(clip.Shorten(name, 100))
 	}
 	return Result{Code: c, IsError: true, Content: []Block{{Text: name + " " + how + ". " + effect}}}
 }
@@ -91,12 +93,4 @@ func certainFailure(name, reason string) Result {
 		r.Content[0].Text = strings.ToValidUTF8(reason, "\uFFFD")
 	}
 	return r
-}
-
-// shorten cuts long text, and makes it valid.
-func shorten(s string, most int) string {
-	if len(s) > most {
-		s = strings.ToValidUTF8(s[:most], "") + "…"
-	}
-	return strings.ToValidUTF8(s, "\uFFFD")
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/internal/clip"
 )
 
 // A failure is a change that did not happen. See [Pipeline.SkipDependents].
@@ -39,7 +40,7 @@ func (j *job) noteFailure() *failure {
 	if !l.pipeline.SkipDependents || !failed || !j.changes() {
 		return nil
 	}
-	f := failure{j.index, j.call.Class, cause{j.index, shorten(j.name, 100)}}
+	f := failure{j.index, j.call.Class, cause{j.index, clip.Shorten(j.name, 100)}}
 	if j.cause != nil {
 		f.cause = *j.cause
 	}

@@ -3,6 +3,8 @@ package tool
 import (
 	"context"
 	"time"
+
+	"github.com/keywave-go/keywave/tool/internal/clip"
 )
 
 // reportPause is the shortest time between two reports of a call. It keeps the log small if a tool reports very often.
@@ -25,7 +27,7 @@ func Report(ctx context.Context, text string) {
 		return
 	}
 	j.reported = time.Now()
-	if err := j.observe(ctx, Event{Stage: Progressed, Text: shorten(text, 400)}); err != nil {
+	if err := j.observe(ctx, Event{Stage: Progressed, Text: clip.Shorten(text, 400)}); err != nil {
 		j.lane.lane.Cancel(err)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/keywave-go/keywave/tool/internal/rawjson"
 )
 
 // A Result is the outcome of a call. Encoding it as JSON loses nothing.
@@ -75,10 +77,10 @@ func (r *Result) UnmarshalJSON(data []byte) error {
 	type plain Result
 	err := json.Unmarshal(data, (*plain)(r))
 	if err == nil {
-		r.Value, err = plainJSON(r.Value)
+		r.Value, err = rawjson.Plain(r.Value)
 	}
 	if err == nil {
-		r.Meta, err = plainJSON(r.Meta)
+		r.Meta, err = rawjson.Plain(r.Meta)
 	}
 	return err
 }
@@ -88,7 +90,7 @@ func (b *Block) UnmarshalJSON(data []byte) error {
 	type plain Block
 	err := json.Unmarshal(data, (*plain)(b))
 	if err == nil {
-		b.JSON, err = plainJSON(b.JSON)
+		b.JSON, err = rawjson.Plain(b.JSON)
 	}
 	return err
 }
@@ -127,7 +129,7 @@ func (r Result) clean(tool string) (Result, error) {
 	var failed error
 	text := func(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }
 	valid := func(what string, raw json.RawMessage) json.RawMessage {
-		plain, err := plainJSON(raw)
+		plain, err := rawjson.Plain(raw)
 		if err == nil && tooDeep(plain) {
 			err = fmt.Errorf("it has more than %d levels", maxDepth)
 		}

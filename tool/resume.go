@@ -9,6 +9,7 @@ import (
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/internal/clip"
 )
 
 // ErrNoQuestion says that an answer fits no open question, for example because it came twice, or
@@ -171,7 +172,7 @@ func (r *Resumption) read(lane origin) (asked []askedQuestion, precedents []prec
 	}
 	for id, answer := range r.Answers {
 		if open[id] == nil {
-			return nil, nil, fmt.Errorf("%w: %q", ErrNoQuestion, shorten(id, 100))
+			return nil, nil, fmt.Errorf("%w: %q", ErrNoQuestion, clip.Shorten(id, 100))
 		}
 		open[id].Answer = &answer
 	}

@@ -15,6 +15,8 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/internal/clip"
+	"github.com/keywave-go/keywave/tool/internal/schema"
 )
 
 // A Spec declares a tool. Pass it to [New].
@@ -133,7 +135,7 @@ type Tool struct {
 	runTimeout time.Duration
 	readOnly   bool
 	schemas    []*jsonschema.Schema                     // that arguments must satisfy
-	shape      func() shape                             // of the arguments, for repairs
+	shape      func() schema.Shape                      // of the arguments, for repairs
 	bind       func(json.RawMessage) (boundTool, error) // with arguments that satisfy them
 }
 
@@ -150,7 +152,7 @@ var validName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)
 // New returns a tool, or an error that says what is wrong with the Spec.
 func New[In, Out any](s Spec[In, Out]) (*Tool, error) {
 	fail := func(format string, args ...any) (*Tool, error) {
-		return nil, fmt.Errorf("%w %s: %w", ErrSpec, shorten(strconv.Quote(s.Name), 100), fmt.Errorf(format, args...))
+		return nil, fmt.Errorf("%w %s: %w", ErrSpec, clip.Shorten(strconv.Quote(s.Name), 100), fmt.Errorf(format, args...))
 	}
 	in, out := reflect.TypeFor[In](), reflect.TypeFor[Out]()
 	if in.Kind() == reflect.Pointer {
@@ -174,20 +176,23 @@ func New[In, Out any](s Spec[In, Out]) (*Tool, error) {
 	case s.Unchecked && len(s.Parameters) == 0:
 		return fail("Unchecked needs Parameters")
 	}
-	schemas, parameters, err := inputSchemas(in, s.Parameters, s.Unchecked)
+	schemas, parameters, err := schema.Input(in, s.Parameters, s.Unchecked)
 	if err != nil {
 		return fail("%w", err)
 	}
 	t := &Tool{
-		Name: s.Name, Description: s.Description, Parameters: parameters, Output: outputSchema(out),
+		Name: s.Name, Description: s.Description, Parameters: parameters,
 		EndsTurn: s.EndsTurn, MakesCalls: s.MakesCalls, readOnly: s.ReadOnly, schemas: schemas,
 		timeout: s.Timeout, runTimeout: s.RunTimeout,
+	}
+	if out != reflect.TypeFor[Result]() {
+		t.Output = schema.Output(out)
 	}
 	var given json.RawMessage // a copy, as the caller can change s.Parameters
 	if len(s.Parameters) > 0 {
 		given = parameters
 	}
-	t.shape = sync.OnceValue(func() shape { return shapeOf(in, given) })
+	t.shape = sync.OnceValue(func() schema.Shape { return schema.ShapeOf(in, given) })
 	decode := json.Unmarshal // it takes less than half the memory of a decoder
 	if hasInterface(in, map[reflect.Type]bool{}) {
 		decode = decodeNumbers

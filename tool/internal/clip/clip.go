@@ -1,8 +1,9 @@
-// Package clip leaves out the middle of a long text.
+// Package clip leaves out the middle or the end of a long text.
 package clip
 
 import (
 	"fmt"
+	"strings"
 	"unicode/utf8"
 )
 
@@ -25,4 +26,12 @@ func Join(head string, omitted int, tail string) (text string, kept int) {
 	}
 	kept = len(head) + len(tail)
 	return head + Gap(size-kept) + tail, kept
+}
+
+// Shorten cuts long text, and makes it valid.
+func Shorten(s string, most int) string {
+	if len(s) > most {
+		s = strings.ToValidUTF8(s[:most], "") + "…"
+	}
+	return strings.ToValidUTF8(s, "\uFFFD")
 }

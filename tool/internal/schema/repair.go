@@ -1,4 +1,4 @@
-package tool
+package schema
 
 import (
 	"bytes"
@@ -6,31 +6,34 @@ import (
 	"strconv"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/keywave-go/keywave/tool/internal/rawjson"
 )
 
-// A repairer corrects arguments as [Pipeline.RepairArguments] describes. They have passed
-// [checkJSON]. What needs no repair keeps its bytes.
-type repairer struct {
-	root        shape
-	numbersOnly bool // only 2.0 becomes 2
+// A Repairer corrects arguments as tool.Pipeline.RepairArguments describes. They have passed
+// [rawjson.Check]. What needs no repair keeps its bytes.
+type Repairer struct {
+	Root        Shape
+	NumbersOnly bool // only 2.0 becomes 2
 }
 
 // repairDepth bounds how deep repairs go, because each level is read once for each level above it.
 const repairDepth = 32
 
-func (r repairer) query() *query { return &query{root: r.root} }
+func (r Repairer) query() *query { return &query{root: r.Root} }
 
-func (r repairer) arguments(raw []byte) []byte {
+// Arguments returns the repaired arguments.
+func (r Repairer) Arguments(raw []byte) []byte {
 	if inner := unwrap(raw); inner.Kind() == '{' {
 		raw = inner
 	} else if inner.Kind() == 'n' || string(inner) == emptyString {
 		return []byte("{}")
 	}
-	return r.value(r.root, raw, 0)
+	return r.value(r.Root, raw, 0)
 }
 
-func (r repairer) value(s shape, v jsontext.Value, depth int) jsontext.Value {
-	if v.Kind() == '"' && !r.numbersOnly && !r.query().allows(s, "string") {
+func (r Repairer) value(s Shape, v jsontext.Value, depth int) jsontext.Value {
+	if v.Kind() == '"' && !r.NumbersOnly && !r.query().allows(s, "string") {
 		if inner := unwrap(v); inner.Kind() != '"' && r.query().allows(s, typeOf(inner)) {
 			v = inner
 		}
@@ -47,11 +50,11 @@ func (r repairer) value(s shape, v jsontext.Value, depth int) jsontext.Value {
 }
 
 // container repairs the members of an object, or the elements of an array.
-func (r repairer) container(s shape, v jsontext.Value, depth int) jsontext.Value {
+func (r Repairer) container(s Shape, v jsontext.Value, depth int) jsontext.Value {
 	kind, changed := typeOf(v), false
 	var names []string
 	var values []jsontext.Value
-	for name, old := range entries(v) {
+	for name, old := range rawjson.Entries(v) {
 		if kind == "array" {
 			name = strconv.Itoa(len(values))
 		}
@@ -83,19 +86,19 @@ func (r repairer) container(s shape, v jsontext.Value, depth int) jsontext.Value
 }
 
 // blank reports whether v is null or "", and s refuses that.
-func (r repairer) blank(s shape, v jsontext.Value) bool {
+func (r Repairer) blank(s Shape, v jsontext.Value) bool {
 	kind := typeOf(v)
 	if string(v) == `"null"` && !r.query().allows(s, "string") {
 		kind = "null"
 	}
-	return !r.numbersOnly && (kind == "null" || kind == emptyString) && !r.query().allows(s, kind)
+	return !r.NumbersOnly && (kind == "null" || kind == emptyString) && !r.query().allows(s, kind)
 }
 
 // unwrap returns the JSON in a string, however often it is encoded. Other values stay as they are.
 func unwrap(v jsontext.Value) jsontext.Value {
 	for v.Kind() == '"' {
 		inner, err := jsontext.AppendUnquote(nil, bytes.TrimSpace(v))
-		if err != nil || checkJSON(inner) != nil {
+		if err != nil || rawjson.Check(inner) != nil {
 			break
 		}
 		v = bytes.TrimSpace(inner)

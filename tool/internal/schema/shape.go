@@ -1,4 +1,4 @@
-package tool
+package schema
 
 import (
 	"bytes"
@@ -12,19 +12,19 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// A shape is a JSON Schema that is read only for the types that it allows. The validator cannot
+// A Shape is a JSON Schema that is read only for the types that it allows. The validator cannot
 // tell these, and does not compile the schemas of some servers. Whatever is not understood allows
 // every value, so that it leads to no repair. So does a nil shape.
-type shape = map[string]any
+type Shape = map[string]any
 
 // emptyString is a type of its own here, besides those of JSON Schema.
 const emptyString = `""`
 
 var jsonTypes = []string{"null", "boolean", "integer", "number", "string", "array", "object"}
 
-// shapeOf returns the shape of the arguments of a tool. Parameters are those of its Spec, if any.
-func shapeOf(in reflect.Type, parameters json.RawMessage) shape {
-	s := shape{}
+// ShapeOf returns the shape of the arguments of a tool. Parameters are those of its Spec, if any.
+func ShapeOf(in reflect.Type, parameters json.RawMessage) Shape {
+	s := Shape{}
 	_ = json.Unmarshal(parameters, &s) // the rest is read despite a number that is too large
 	if s == nil || custom(in, true) {
 		return s
@@ -32,7 +32,7 @@ func shapeOf(in reflect.Type, parameters json.RawMessage) shape {
 	raw, _ := inferSchema(in, forCheck) // New has reported its error
 	// The inferred schema becomes a member of s, so its references must start there.
 	raw = bytes.ReplaceAll(raw, []byte(`"$ref":"#`), []byte(`"$ref":"#/goType`))
-	var inferred shape
+	var inferred Shape
 	_ = json.Unmarshal(raw, &inferred)
 	s["goType"] = inferred
 	s["allOf"] = append(as[[]any](s["allOf"]), inferred)
@@ -47,7 +47,7 @@ func as[T any](v any) T {
 
 // A query answers one question about a shape.
 type query struct {
-	root  shape // for references
+	root  Shape // for references
 	steps int
 }
 
@@ -58,11 +58,11 @@ func (q *query) exhausted() bool {
 }
 
 // choices returns the schemas that s includes. A value must satisfy one schema of each choice.
-func (q *query) choices(s shape) (choices [][]any) {
+func (q *query) choices(s Shape) (choices [][]any) {
 	if pointer, local := strings.CutPrefix(as[string](s["$ref"]), "#"); local {
 		target := q.root
 		for name := range jsontext.Pointer(pointer).Tokens() {
-			target = as[shape](target[name])
+			target = as[Shape](target[name])
 		}
 		choices = append(choices, []any{target})
 	}
@@ -78,12 +78,12 @@ func (q *query) choices(s shape) (choices [][]any) {
 }
 
 // allows returns false if s refuses every value of a type. A "number" is one with a fraction.
-func (q *query) allows(s shape, kind string) bool {
+func (q *query) allows(s Shape, kind string) bool {
 	if q.exhausted() || kind == "null" && s["nullable"] == true {
 		return true
 	}
 	for _, choice := range q.choices(s) {
-		if !slices.ContainsFunc(choice, func(s any) bool { return q.allows(as[shape](s), kind) }) {
+		if !slices.ContainsFunc(choice, func(s any) bool { return q.allows(as[Shape](s), kind) }) {
 			return false
 		}
 	}
@@ -105,7 +105,7 @@ func typeAllows(declared any, kind string) bool {
 		!slices.Contains(jsonTypes, t)
 }
 
-func enumAllows(s shape, kind string) bool {
+func enumAllows(s Shape, kind string) bool {
 	values := as[[]any](s["enum"])
 	if only, ok := s["const"]; ok {
 		values = []any{only}
@@ -117,14 +117,14 @@ func enumAllows(s shape, kind string) bool {
 }
 
 // requires reports whether s, or any schema that it includes, requires a member.
-func (q *query) requires(s shape, name string) bool {
-	included := func(s any) bool { return q.requires(as[shape](s), name) }
+func (q *query) requires(s Shape, name string) bool {
+	included := func(s any) bool { return q.requires(as[Shape](s), name) }
 	return q.exhausted() || slices.Contains(as[[]any](s["required"]), any(name)) ||
 		slices.ContainsFunc(slices.Concat(q.choices(s)...), included)
 }
 
 // child returns the shape of a member of an object, or of an element of an array by its index.
-func (q *query) child(s shape, kind, name string) shape {
+func (q *query) child(s Shape, kind, name string) Shape {
 	if s == nil || q.exhausted() {
 		return nil
 	}
@@ -132,20 +132,20 @@ func (q *query) child(s shape, kind, name string) shape {
 	for _, choice := range q.choices(s) {
 		var children []any
 		for _, alternative := range choice {
-			if s := as[shape](alternative); len(choice) == 1 || q.allows(s, kind) {
+			if s := as[Shape](alternative); len(choice) == 1 || q.allows(s, kind) {
 				children = append(children, q.child(s, kind, name))
 			}
 		}
 		if len(children) == 1 { // shapes would otherwise grow with each level of the arguments
-			all = append(all, as[[]any](as[shape](children[0])["allOf"])...)
+			all = append(all, as[[]any](as[Shape](children[0])["allOf"])...)
 		} else {
-			all = append(all, shape{"anyOf": children})
+			all = append(all, Shape{"anyOf": children})
 		}
 	}
-	return shape{"allOf": slices.DeleteFunc(all, func(s any) bool { return s == nil })}
+	return Shape{"allOf": slices.DeleteFunc(all, func(s any) bool { return s == nil })}
 }
 
-func ownChild(s shape, kind, name string) any {
+func ownChild(s Shape, kind, name string) any {
 	if kind == "array" {
 		prefix := as[[]any](s["prefixItems"])
 		if i, _ := strconv.Atoi(name); i < len(prefix) {
@@ -153,7 +153,7 @@ func ownChild(s shape, kind, name string) any {
 		}
 		return s["items"]
 	}
-	if child, ok := as[shape](s["properties"])[name]; ok || s["patternProperties"] != nil {
+	if child, ok := as[Shape](s["properties"])[name]; ok || s["patternProperties"] != nil {
 		return child
 	}
 	return s["additionalProperties"]

@@ -1,4 +1,5 @@
-package tool
+// Package schema infers the JSON Schemas of Go types, checks arguments against schemas, and repairs them.
+package schema
 
 import (
 	"bytes"
@@ -13,13 +14,16 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6/kind"
 	"golang.org/x/text/language"
 	english "golang.org/x/text/message"
+
+	"github.com/keywave-go/keywave/tool/internal/clip"
+	"github.com/keywave-go/keywave/tool/internal/rawjson"
 )
 
 // Two libraries work together here: one infers schemas from Go types, the other reports everything that is wrong with a value
 // and where, so that a model can correct a call in one attempt.
 
-// inputSchemas returns the schemas that arguments must satisfy, and the one that the model sees.
-func inputSchemas(in reflect.Type, given json.RawMessage, unchecked bool) (check []*jsonschema.Schema, shown json.RawMessage, err error) {
+// Input returns the schemas that arguments must satisfy, and the one that the model sees.
+func Input(in reflect.Type, given json.RawMessage, unchecked bool) (check []*jsonschema.Schema, shown json.RawMessage, err error) {
 	var accepted json.RawMessage
 	switch {
 	case !custom(in, true):
@@ -38,7 +42,7 @@ func inputSchemas(in reflect.Type, given json.RawMessage, unchecked bool) (check
 		shown, err = inferSchema(in, forModel)
 		return check, shown, err
 	}
-	given, err = plainJSON(given)
+	given, err = rawjson.Plain(given)
 	if err != nil {
 		return nil, nil, fmt.Errorf("parameters: %w", err)
 	}
@@ -57,9 +61,9 @@ func inputSchemas(in reflect.Type, given json.RawMessage, unchecked bool) (check
 	return append([]*jsonschema.Schema{s}, check...), given, nil // the model knows this one: its errors come first
 }
 
-// outputSchema returns the schema of what a body returns, or nil if it does not follow from the type.
-func outputSchema(out reflect.Type) json.RawMessage {
-	if out == reflect.TypeFor[Result]() || out.Kind() == reflect.Interface || custom(out, false) {
+// Output returns the schema of what a body returns, or nil if it does not follow from the type.
+func Output(out reflect.Type) json.RawMessage {
+	if out.Kind() == reflect.Interface || custom(out, false) {
 		return nil
 	}
 	shown, err := inferSchema(out, forOutput)
@@ -138,9 +142,9 @@ func (noLoader) Load(url string) (any, error) {
 	return nil, fmt.Errorf("reference to %q: it must stay within the schema", url)
 }
 
-// violations returns everything that is wrong with arguments, one line each, in a stable order.
-func violations(schemas []*jsonschema.Schema, raw json.RawMessage) []string {
-	doc := document(decoder(raw, lenient...))
+// Violations returns everything that is wrong with arguments, one line each, in a stable order.
+func Violations(schemas []*jsonschema.Schema, raw json.RawMessage) []string {
+	doc := document(rawjson.Decoder(raw, rawjson.Lenient...))
 	for _, s := range schemas {
 		err := s.Validate(doc)
 		if err == nil {
@@ -173,7 +177,7 @@ func appendViolations(lines []string, e *jsonschema.ValidationError) []string {
 	case *kind.Required:
 		slices.Sort(k.Missing)
 	}
-	what := shorten(e.ErrorKind.LocalizedString(printer), 200)
+	what := clip.Shorten(e.ErrorKind.LocalizedString(printer), 200)
 	return append(lines, pathTo(e.InstanceLocation)+": "+what)
 }
 
@@ -191,5 +195,35 @@ func pathTo(names []string) string {
 		}
 		path = path.AppendToken(name)
 	}
-	return shorten(string(path), most)
+	return clip.Shorten(string(path), most)
+}
+
+// document reads a valid value in the form that the validator takes. The validator's own function
+// for this needs six times the size of a long text.
+func document(d *jsontext.Decoder) any {
+	token, _ := d.ReadToken()
+	switch token.Kind() {
+	case '{':
+		members := map[string]any{}
+		for d.PeekKind() != '}' {
+			name := document(d).(string)
+			members[name] = document(d)
+		}
+		_, _ = d.ReadToken()
+		return members
+	case '[':
+		elements := []any{}
+		for d.PeekKind() != ']' {
+			elements = append(elements, document(d))
+		}
+		_, _ = d.ReadToken()
+		return elements
+	case '"':
+		return token.String()
+	case '0':
+		return json.Number(token.String())
+	case 't', 'f':
+		return token.Bool()
+	}
+	return nil
 }
