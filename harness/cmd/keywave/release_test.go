@@ -86,6 +86,7 @@ var releasedLines = []struct {
 	{line: "mcp --explain --scope client --cancel-wait 1s --url $MCP", want: "add"},
 	{line: "status"},
 	{line: "status --json"},
+	{line: "replay session.jsonl --rules rules.json", want: "calls that conflict"},
 }
 
 const releasedMCPLine = "mcp --config $CONFIG --allow counter__add --deny counter__read --dir $SOCKETS"
