@@ -65,7 +65,8 @@ func (s *schema) typeOf(part any, indent string) string {
 	if value, ok := p["const"]; ok {
 		return s.literal(value)
 	}
-	if p["properties"] == nil { // with properties, these words say which of them go together
+	properties, _ := p["properties"].(map[string]any)
+	if len(properties) == 0 { // with properties, these words say which of them go together
 		for _, word := range []string{"enum", "anyOf", "oneOf", "allOf"} {
 			parts, _ := p[word].([]any)
 			switch {
@@ -114,7 +115,10 @@ func (s *schema) array(part map[string]any, indent string) string {
 	for _, e := range first {
 		elements = append(elements, s.typeOf(e, indent))
 	}
-	if part["items"] != false {
+	rest, _ := part["items"].(map[string]any)
+	negated, negates := rest["not"].(map[string]any)
+	closed := part["items"] == false || negates && len(negated) == 0 // Parameters have the second form
+	if !closed {
 		elements = append(elements, "..."+grouped(s.typeOf(part["items"], indent))+"[]")
 	}
 	return "[" + strings.Join(elements, ", ") + "]"

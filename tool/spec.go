@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"reflect"
 	"regexp"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -26,11 +27,23 @@ import (
 //	Path  string `json:"path" jsonschema:"the file to read, relative to the root"`
 //	Limit int    `json:"limit,omitempty" jsonschema:"how many lines to read at most"`
 //
+// The tags jsonschema_description and description are read too, and so are these settings of
+// invopop/jsonschema:
+//
+//	Meal string `json:"meal,omitempty" jsonschema:"required,description=What is served,enum=none,enum=tea"`
+//	Days int    `json:"days,omitempty" jsonschema:"default=1,minimum=1,maximum=30"`
+//
+// A default is only shown: Run gets the zero value. Another setting is an error of [New]. With
+// Parameters, these tags are not read.
+//
 // Fields follow the rules of [encoding/json], and those without omitempty or omitzero are required.
 // Null is accepted for a pointer, and wherever that package writes it. The schema shows null only
 // for a required pointer, because some providers refuse lists of types. A type that contains itself
 // is shown with "$ref". A field that JSON cannot fill, such as a channel or an interface with
 // methods, is an error of [New].
+//
+// OpenAI's strict mode makes every field required, so the model must invent a value for an optional
+// pointer. Its Responses API uses that mode by default: send "strict": false, or drop omitempty.
 //
 // With [json.RawMessage] as In, the tool gets the arguments as they are, and must state its
 // Parameters.
@@ -123,6 +136,11 @@ type Spec[In, Out any] struct {
 var ErrSpec = errors.New("invalid tool")
 
 // A Tool is a tool that models can call. It is never changed, and is safe for concurrent use.
+//
+// Send its Parameters as they are. [New] has added what providers insist on, with the same meaning:
+// each object has properties and each array items, no reference leads to the top, and a boolean
+// stands for a schema only in additionalProperties and its like. Two forms of a given schema stay
+// although OpenAI and Anthropic refuse them: anyOf, oneOf or allOf at the top, and a list as items.
 type Tool struct {
 	Name        string          `json:"name"`
 	Description string          `json:"description,omitempty"`
@@ -188,10 +206,7 @@ func New[In, Out any](s Spec[In, Out]) (*Tool, error) {
 	if out != reflect.TypeFor[Result]() {
 		t.Output = schema.Output(out)
 	}
-	var given json.RawMessage // a copy, as the caller can change s.Parameters
-	if len(s.Parameters) > 0 {
-		given = parameters
-	}
+	given := slices.Clone(s.Parameters) // the caller can change them
 	t.shape = sync.OnceValue(func() schema.Shape { return schema.ShapeOf(in, given) })
 	decode := json.Unmarshal // it takes less than half the memory of a decoder
 	if hasInterface(in, map[reflect.Type]bool{}) {

@@ -72,11 +72,12 @@ func TestSchemasFollowFromTheTypes(t *testing.T) {
 		Never string         `json:"-"`
 	}
 	echo := newTool(t, tool.Spec[input, input]{Name: "t", Run: func(_ context.Context, in input) (input, error) { return in, nil }})
-	const properties = `"path":{"type":"string","description":"the file"},"when":{"type":"string"},"addr":{"type":"string"},
-		"any":true,"tags":{"type":"object","additionalProperties":{"type":"integer"}}`
+	const properties = `"path":{"type":"string","description":"the file"},"when":{"type":"string"},"addr":{"type":"string"}`
 	assert.JSONEq(t, `{"type":"object","additionalProperties":false,"required":["path"],"properties":{`+properties+`,
+		"any":{},"tags":{"type":"object","properties":{},"additionalProperties":{"type":"integer"}},
 		"big":{"type":"integer"},"lines":{"type":"array","items":{"type":"array","items":{"type":"integer"}}}}}`, string(echo.Parameters))
 	assert.JSONEq(t, `{"type":"object","additionalProperties":false,"required":["path"],"properties":{`+properties+`,
+		"any":true,"tags":{"type":"object","additionalProperties":{"type":"integer"}},
 		"big":{"type":["null","integer"]},
 		"lines":{"type":["null","array"],"items":{"type":["null","array"],"items":{"type":"integer"}}}}}`, string(echo.Output))
 

@@ -53,7 +53,7 @@ func TestOrdinaryTypes(t *testing.T) {
 		require.NoError(t, err)
 		return made
 	}
-	const filters = `{"type":"object","$defs":{"type1":{"type":"string"}},"properties":{"where":{"type":"object"}}}`
+	const filters = `{"type":"object","$defs":{"type1":{"type":"string"}},"properties":{"where":{"type":"object","properties":{}}}}`
 	type search struct {
 		Where filter `json:"where"`
 	}
@@ -88,7 +88,7 @@ func TestOrdinaryTypes(t *testing.T) {
 		},
 		"a pointer to any JSON": {
 			echo(echoOf[struct{ Raw *json.RawMessage }]("")),
-			`"Raw":true`,
+			`"Raw":{}`,
 			map[string]string{`{"Raw":[1]}`: `{"Raw":[1]}`},
 		},
 		"named bytes": {
@@ -120,7 +120,7 @@ func TestOrdinaryTypes(t *testing.T) {
 		},
 		"a type that contains itself": {
 			echo(echoOf[filter]("")),
-			`"all":{"type":"array","items":{"$ref":"#"}}`,
+			`"all":{"type":"array","items":{"$ref":"#/$defs/top"}}`,
 			map[string]string{
 				`{"all":[{"all":[{"field":"a"}]}]}`: `{"all":[{"all":[{"field":"a"}]}]}`,
 				`{"all":[{"all":[{"field":1}]}]}`:   "/all/0/all/0/field: got number, want string",
@@ -168,8 +168,8 @@ func TestNewNamesTheFieldThatCannotWork(t *testing.T) {
 		"field Ink: tool_test.colour is text already": errorOf(echoOf[struct {
 			Ink colour `json:",string"`
 		}]("")),
-		"field Mode: the tag jsonschema must be a description": errorOf(echoOf[struct {
-			Mode string `jsonschema:"enum=r,enum=w"`
+		`field Mode: tag jsonschema: "maxLength=1" is not supported`: errorOf(echoOf[struct {
+			Mode string `jsonschema:"enum=r,maxLength=1"`
 		}]("")),
 		"string, and of type array in Go": errorOf(echoOf[struct{ Tags []string }](
 			`{"type":"object","properties":{"Tags":{"type":"string"}}}`)),
@@ -193,7 +193,7 @@ func TestParametersKeepTheirBytes(t *testing.T) {
 		`"page":{"type":"integer"},"size":{"type":"integer"},`+
 		`"data":{"type":"string","contentEncoding":"base64"},`+
 		`"pair":{"type":"array","items":{"type":"integer","minimum":0,"maximum":255},"minItems":2,"maxItems":2},`+
-		`"lists":{"type":"object","additionalProperties":{"type":"array","items":true}}},`+
+		`"lists":{"type":"object","additionalProperties":{"type":"array","items":{}},"properties":{}}},`+
 		`"required":["path","page","pair"],"additionalProperties":false}`, string(echo.Parameters))
 }
 

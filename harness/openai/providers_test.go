@@ -165,12 +165,6 @@ func TestACallThatTheServerRefusesReachesThePipeline(t *testing.T) {
 	}
 }
 
-func TestSchemasAreCompleted(t *testing.T) {
-	assert.Equal(t,
-		`{"properties":{"z":{},"type":{"anyOf":[{"type":["array","null"],"items":{}}],"default":{"type":"array"}}},"additionalProperties":true}`,
-		string(complete([]byte(`{"properties":{"z":true,"type":{"anyOf":[{"type":["array","null"]}],"default":{"type":"array"}}},"additionalProperties":true}`), 0)))
-}
-
 func TestARefusedRequestIsChanged(t *testing.T) {
 	for _, c := range []struct {
 		api                  API

@@ -113,3 +113,17 @@ func TestAConnectionThatWindowsRefusesIsNotRetried(t *testing.T) {
 	_, again := pauseAfter(&net.OpError{Op: "dial", Err: os.NewSyscallError("connectex", syscall.Errno(10061))}, 1)
 	assert.False(t, again)
 }
+
+func TestASessionGoesOnWhereEachMessageNeedsReasoning(t *testing.T) {
+	const refusal = "The `reasoning_content` in the thinking mode must be passed back to the API."
+	withoutReasoning := events(pieceEvent(0, "a", "f", "{}"), stop)
+	s := newScript(t, Config{API: Chat}, withoutReasoning, whole(400, refusal), events(saysHi, stop))
+	s.step()
+	assert.Equal(t, "Hi", s.step().Text())
+	assert.NotContains(t, s.sent[1], "reasoning_content")
+	assert.Contains(t, s.sent[2], `"reasoning_content":""`)
+
+	s.step()
+	require.Len(t, s.sent, 4, "the form is remembered")
+	assert.Contains(t, s.sent[3], `"reasoning_content":""`)
+}

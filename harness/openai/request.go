@@ -36,11 +36,11 @@ func (m *model) request(r harness.Request, w workarounds) ([]byte, error) {
 }
 
 func (m *model) function(t *tool.Tool, w workarounds) object {
-	parameters := t.Parameters
+	parameters := parametersOf(t)
 	if w.has(flatSchemas) {
 		parameters = flatten(parameters)
 	}
-	f := object{"name": t.Name, "description": t.Description, "parameters": complete(parameters, 0)}
+	f := object{"name": t.Name, "description": t.Description, "parameters": parameters}
 	if m.API != Responses {
 		return object{"type": "function", "function": f}
 	}
@@ -142,6 +142,9 @@ func (m *model) assistant(message session.Message, w workarounds) []object {
 	out := object{"role": "assistant"}
 	if text := message.Text(); text != "" || len(message.Calls) == 0 {
 		out["content"] = text
+	}
+	if w.has(emptyReasoning) { // restore replaces it if the server has sent some
+		out["reasoning_content"] = ""
 	}
 	n.restore(out)
 	var calls []object

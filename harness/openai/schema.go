@@ -2,56 +2,26 @@ package openai
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/keywave-go/keywave/tool"
 )
 
-// complete adds to a schema what servers insist on, without changing its meaning. OpenAI wants
-// properties for an object and items for an array, and Ollama cannot read the schema true.
-func complete(schema json.RawMessage, depth int) json.RawMessage {
-	empty := json.RawMessage("{}")
-	switch {
-	case string(schema) == "true":
-		return empty
-	case len(schema) == 0 || depth > 64: // each level is read once for each level above it
-		return schema
-	case schema[0] == '[':
-		var list []json.RawMessage
-		_ = json.Unmarshal(schema, &list)
-		for i := range list {
-			list[i] = complete(list[i], depth+1)
-		}
-		schema, _ = json.Marshal(list)
-		return schema
-	case schema[0] != '{':
-		return schema
+// parametersOf returns the parameters of a tool as [tool.New] completes them. A host that calls the
+// model itself can have described the tool without New.
+func parametersOf(t *tool.Tool) json.RawMessage {
+	completed, err := tool.New(tool.Spec[json.RawMessage, tool.Result]{
+		Name: "t", Parameters: t.Parameters, Unchecked: true,
+		Run: func(context.Context, json.RawMessage) (tool.Result, error) { return tool.Result{}, nil },
+	})
+	if err != nil {
+		return t.Parameters
 	}
-	s := membersOf(schema)
-	for i, m := range s {
-		switch m.name {
-		case "properties", "patternProperties", "$defs", "definitions":
-			named := membersOf(m.value)
-			for i := range named {
-				named[i].value = complete(named[i].value, depth+1)
-			}
-			s[i].value = named.encode()
-		case "items", "prefixItems", "anyOf", "oneOf", "allOf":
-			s[i].value = complete(m.value, depth+1)
-		case "additionalProperties":
-			if m.value[0] == '{' {
-				s[i].value = complete(m.value, depth+1)
-			}
-		}
-	}
-	if bytes.Contains(s.get("type"), []byte(`"object"`)) {
-		s.add("properties", empty)
-	}
-	if bytes.Contains(s.get("type"), []byte(`"array"`)) {
-		s.add("items", empty)
-	}
-	return s.encode()
+	return completed.Parameters
 }
 
 // flatten moves the keywords that some servers refuse at the top of a schema to its description.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/big"
 	"reflect"
-	"regexp"
 	"slices"
 	"time"
 
@@ -32,11 +31,12 @@ const (
 // inference departs from them for tag options, embedded structs, bytes, map keys and recursion, so
 // it gets only the scalars.
 type inference struct {
-	purpose purpose
-	open    map[nullableType]bool    // the types that are being described
-	refs    map[nullableType]string  // the names in defs of the types that contain themselves
-	defs    map[string]*infer.Schema // the "$defs" of the schema
-	root    nullableType             // its reference is "#"
+	purpose  purpose
+	untagged bool                     // a given schema takes the place of the tags
+	open     map[nullableType]bool    // the types that are being described
+	refs     map[nullableType]string  // the names in defs of the types that contain themselves
+	defs     map[string]*infer.Schema // the "$defs" of the schema
+	root     nullableType             // its reference is "#"
 }
 
 type nullableType struct {
@@ -45,13 +45,15 @@ type nullableType struct {
 }
 
 // inferSchema returns the schema of a type, or an error that names the field which cannot work.
-func inferSchema(t reflect.Type, p purpose) (json.RawMessage, error) {
+// given is the schema that the model sees in its place, or nil.
+func inferSchema(t reflect.Type, p purpose, given json.RawMessage) (json.RawMessage, error) {
 	n := &inference{
-		purpose: p,
-		open:    map[nullableType]bool{},
-		refs:    map[nullableType]string{},
-		defs:    map[string]*infer.Schema{},
-		root:    nullableType{pointee(t), p == forOutput && canBeNil(t)},
+		purpose:  p,
+		untagged: len(given) > 0,
+		open:     map[nullableType]bool{},
+		refs:     map[nullableType]string{},
+		defs:     map[string]*infer.Schema{},
+		root:     nullableType{pointee(t), p == forOutput && canBeNil(t)},
 	}
 	s, err := n.schema(t, n.root.nullable)
 	if err != nil {
@@ -59,7 +61,7 @@ func inferSchema(t reflect.Type, p purpose) (json.RawMessage, error) {
 	}
 	s.Defs = n.defs
 	if s.Type == "object" && s.Properties == nil {
-		s.Properties = map[string]*infer.Schema{} // some providers insist on it
+		s.Properties = map[string]*infer.Schema{} // stored answers name a tool by the bytes of its schema
 	}
 	return json.Marshal(s)
 }
@@ -198,14 +200,14 @@ func (n *inference) object(t reflect.Type) (*infer.Schema, error) {
 		DependentRequired:    map[string][]string{},
 	}
 	for _, f := range fields {
-		property, err := n.property(f)
+		property, required, err := n.property(f)
 		if err != nil {
 			return nil, fmt.Errorf("field %s: %w", f.Name, err)
 		}
 		s.Properties[f.name] = property
 		s.PropertyOrder = append(s.PropertyOrder, f.name)
 		switch {
-		case f.omits:
+		case !required:
 		case f.pointer == nil, n.purpose == forModel:
 			s.Required = append(s.Required, f.name)
 		case n.purpose == forCheck: // a nil pointer has no fields, but any other needs this one
@@ -219,26 +221,29 @@ func (n *inference) object(t reflect.Type) (*infer.Schema, error) {
 	return s, nil
 }
 
-// settingTag matches the tags of libraries that read settings from them, such as "enum=a".
-var settingTag = regexp.MustCompile(`^[^ \t\n]*=`)
-
-func (n *inference) property(f field) (s *infer.Schema, err error) {
-	description, described := f.Tag.Lookup("jsonschema")
+// property describes a field, and reports whether it is required.
+func (n *inference) property(f field) (s *infer.Schema, required bool, err error) {
 	switch {
-	case described && (description == "" || settingTag.MatchString(description)):
-		return nil, fmt.Errorf("the tag jsonschema must be a description, not %q", description)
 	case f.unsettable && n.purpose != forOutput:
-		return nil, errors.New("JSON cannot fill an embedded pointer to an unexported struct: embed its value")
+		return nil, false, errors.New("JSON cannot fill an embedded pointer to an unexported struct: embed its value")
 	case f.quoted:
 		s, err = n.quoted(f)
 	default:
 		s, err = n.schema(f.Type, n.isNullable(f))
 	}
-	if err != nil {
-		return nil, err
+	if err != nil || n.untagged {
+		return s, !f.omits, err
 	}
-	s.Description = description
-	return s, nil
+	a, err := readTags(f.Tag, s)
+	if n.purpose == forOutput { // nothing makes a result keep the settings
+		s.Description = a.description
+		return s, !f.omits, nil
+	}
+	if a.required && f.omits { // null must not stand in for the value
+		s.Types = slices.DeleteFunc(s.Types, func(t string) bool { return t == "null" })
+	}
+	a.addTo(s)
+	return s, !f.omits || a.required, err
 }
 
 func (n *inference) isNullable(f field) bool {

@@ -27,7 +27,7 @@ func Input(in reflect.Type, given json.RawMessage, unchecked bool) (check []*jso
 	var accepted json.RawMessage
 	switch {
 	case !custom(in, true):
-		if accepted, err = inferSchema(in, forCheck); err != nil {
+		if accepted, err = inferSchema(in, forCheck, given); err != nil {
 			return nil, nil, fmt.Errorf("type %v: %w", in, err)
 		}
 		s, err := compileSchema(accepted)
@@ -39,15 +39,15 @@ func Input(in reflect.Type, given json.RawMessage, unchecked bool) (check []*jso
 		return nil, nil, fmt.Errorf("parameters are missing, and do not follow from %v", in)
 	}
 	if len(given) == 0 {
-		shown, err = inferSchema(in, forModel)
-		return check, shown, err
+		shown, err = inferSchema(in, forModel, nil)
+		return check, Complete(shown), err
 	}
 	given, err = rawjson.Plain(given)
 	if err != nil {
 		return nil, nil, fmt.Errorf("parameters: %w", err)
 	}
 	if unchecked {
-		return check, given, nil
+		return check, Complete(given), nil
 	}
 	s, err := compileSchema(given)
 	if err != nil {
@@ -58,7 +58,7 @@ func Input(in reflect.Type, given json.RawMessage, unchecked bool) (check []*jso
 			return nil, nil, fmt.Errorf("parameters contradict %v: %w", in, err)
 		}
 	}
-	return append([]*jsonschema.Schema{s}, check...), given, nil // the model knows this one: its errors come first
+	return append([]*jsonschema.Schema{s}, check...), Complete(given), nil // the model knows this one: its errors come first
 }
 
 // Output returns the schema of what a body returns, or nil if it does not follow from the type.
@@ -66,7 +66,7 @@ func Output(out reflect.Type) json.RawMessage {
 	if out.Kind() == reflect.Interface || custom(out, false) {
 		return nil
 	}
-	shown, err := inferSchema(out, forOutput)
+	shown, err := inferSchema(out, forOutput, nil)
 	if err != nil {
 		return nil
 	}

@@ -29,7 +29,7 @@ func ShapeOf(in reflect.Type, parameters json.RawMessage) Shape {
 	if s == nil || custom(in, true) {
 		return s
 	}
-	raw, _ := inferSchema(in, forCheck) // New has reported its error
+	raw, _ := inferSchema(in, forCheck, parameters) // New has reported its error
 	// The inferred schema becomes a member of s, so its references must start there.
 	raw = bytes.ReplaceAll(raw, []byte(`"$ref":"#`), []byte(`"$ref":"#/goType`))
 	var inferred Shape

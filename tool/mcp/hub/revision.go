@@ -1,10 +1,13 @@
 package hub
 
 import (
+	"encoding/json"
 	"fmt"
 
 	"github.com/go-json-experiment/json/jsontext"
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
+
+	"github.com/keywave-go/keywave/tool/internal/schema"
 )
 
 // sessionless is the first revision of the protocol without initialize. Revisions are dates, so
@@ -21,13 +24,15 @@ func isSessionless(meta sdk.Meta) bool {
 	return revision >= sessionless
 }
 
-// dropOtherOutputSchemas removes each output schema that is not that of an object. An older client
-// would reject the whole list because of one.
-func dropOtherOutputSchemas(tools []*sdk.Tool) {
+// convertOutputSchemas removes each output schema that is not that of an object, and the booleans
+// in the others. An older client would reject the whole list because of one.
+func convertOutputSchemas(tools []*sdk.Tool) {
 	for _, t := range tools {
-		schema, _ := t.OutputSchema.(map[string]any)
-		if schema["type"] != "object" {
-			t.OutputSchema = nil
+		output, _ := t.OutputSchema.(map[string]any)
+		t.OutputSchema = nil
+		if output["type"] == "object" {
+			encoded, _ := json.Marshal(output) // it was decoded from JSON
+			t.OutputSchema = schema.Complete(encoded)
 		}
 	}
 }

@@ -163,7 +163,7 @@ func (s *session) handle(next sdk.MethodHandler) sdk.MethodHandler {
 			request := r.(*sdk.ListToolsRequest)
 			result.Tools = s.list(clientName(request.Session))
 			if request.Params == nil || !isSessionless(request.Params.Meta) {
-				dropOtherOutputSchemas(result.Tools)
+				convertOutputSchemas(result.Tools)
 			}
 		}
 		return result, nil
