@@ -166,8 +166,6 @@ func (r *run) committed(number, size int, result tool.Result) (value json.RawMes
 // valueOf returns the value of a result, or why there is none.
 func valueOf(r tool.Result) (value json.RawMessage, failure string) {
 	switch {
-	case r.IsError && r.Text() == "":
-		return nil, "it failed, and did not say why"
 	case r.IsError:
 		return nil, bounded(r.Text(), maxFailure)
 	case len(r.Value) > 0:

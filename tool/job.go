@@ -294,6 +294,7 @@ func (j *job) Commit(ctx context.Context) error {
 	if j.reviewable && p.Review != nil {
 		r = j.review(ctx, r)
 	}
+	r = r.withErrorText(j.name)
 	r.EndsTurn = !r.IsError && (r.EndsTurn || j.call.Tool != nil && j.call.Tool.EndsTurn)
 	if j.lane.parent == nil && p.Budget.bounded() { // a program reads values
 		r = j.message.shorten(ctx, j, r)

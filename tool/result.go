@@ -31,13 +31,27 @@ type Result struct {
 // Text returns a result with one text.
 func Text(s string) Result { return Result{Content: []Block{{Text: s}}} }
 
-// Text returns the text of all blocks, for providers that take text only.
+// Text returns the text of all blocks, for providers that take text only. That of a failed call is
+// never blank. That of a success can be, and Anthropic refuses a blank text: send "(no output)" then.
 func (r Result) Text() string {
 	texts := make([]string, len(r.Content))
 	for i, b := range r.Content {
 		texts[i] = b.text()
 	}
 	return strings.Join(texts, "\n")
+}
+
+// withErrorText gives a failure without a text one. Anthropic refuses a blank text, and with OpenAI
+// nothing else tells the model that the call has failed.
+func (r Result) withErrorText(tool string) Result {
+	if !r.IsError || slices.ContainsFunc(r.Content, Block.isVisible) {
+		return r
+	}
+	r.Content = Text("it failed, and did not say why").Content
+	if r.Code != "" {
+		r.Content = ended(r.Code, tool, nil).Content
+	}
+	return r
 }
 
 // A Block is a part of a [Result]: text, or one of the other fields.
@@ -70,6 +84,10 @@ func (b Block) text() string {
 		return string(b.JSON)
 	}
 	return b.Text
+}
+
+func (b Block) isVisible() bool {
+	return b.File != nil || len(b.JSON) > 0 || strings.TrimSpace(b.Text) != ""
 }
 
 // UnmarshalJSON removes the escapes that [json.Marshal] has added to the JSON in a result.

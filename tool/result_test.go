@@ -188,3 +188,27 @@ func TestBudgetKeepsTheWholeResultElsewhere(t *testing.T) {
 	p = &tool.Pipeline{Budget: tool.Budget{Result: 600, Spill: func(context.Context, *tool.Invocation, tool.Result) (string, error) { panic("disk full") }}}
 	assert.Contains(t, run(t, p, tools, calls("log")...)[0].Text(), "The whole result could not be kept: panic: disk full]")
 }
+
+func TestAFailureHasATextAndASuccessKeepsItsOwn(t *testing.T) {
+	type in struct{ Text, Error, Flag string }
+	silent, err := tool.New(tool.Spec[in, tool.Result]{Name: "t", Run: func(_ context.Context, in in) (tool.Result, error) {
+		if in.Error != "" {
+			return tool.Result{}, errors.New(in.Text)
+		}
+		r := tool.Text(in.Text)
+		r.IsError = in.Flag != ""
+		return r, nil
+	}})
+	require.NoError(t, err)
+	tools, err := tool.NewSet(silent)
+	require.NoError(t, err)
+	results, err := tool.Run(t.Context(), tools, []tool.Call{
+		{Name: "t", Arguments: `{"Text":"","Error":"yes","Flag":""}`},
+		{Name: "t", Arguments: `{"Text":" ","Error":"","Flag":"yes"}`},
+		{Name: "t", Arguments: `{"Text":" ","Error":"","Flag":""}`},
+	})
+	require.NoError(t, err)
+	assert.Equal(t, "it failed, and did not say why", results[0].Text())
+	assert.Equal(t, "it failed, and did not say why", results[1].Text())
+	assert.Equal(t, " ", results[2].Text())
+}

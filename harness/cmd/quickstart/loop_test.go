@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -49,7 +50,11 @@ func converse(ctx context.Context, chat *Chat, tools *tool.Set) error {
 			return err
 		}
 		for i, r := range results {
-			chat.AddResult(calls[i].ID, r.Text()) // if r.IsError, the text tells the model why
+			text := r.Text() // if r.IsError, it tells the model why
+			if strings.TrimSpace(text) == "" {
+				text = "(no output)" // Anthropic refuses a blank text
+			}
+			chat.AddResult(calls[i].ID, text)
 		}
 	}
 }
