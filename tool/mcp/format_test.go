@@ -191,6 +191,23 @@ func TestEnvFileKeepsBackslashes(t *testing.T) {
 	}
 }
 
+func TestEnvFileReadsAsInVSCode(t *testing.T) {
+	for written, want := range map[string]map[string]string{
+		"A= # fill this in\nB=c # note\n":      {"A": "", "B": "c"},
+		"x-api-key=1\n\n# note\nexport A = b ": {"x-api-key": "1", "A": "b"},
+		"A=`it's \"b\"`\nB=`open\nC=":          {"A": `it's "b"`, "B": "`open", "C": ""},
+		`A="--name \"my db\""`:                 {"A": `--name "my db"`},
+		"A=pass#word\nB=#fff\nC='a # b' # c":   {"A": "pass#word", "B": "#fff", "C": "a # b"},
+		"A: https://a/?b=c\nB=it's $HOME":      {"A": "https://a/?b=c", "B": "it's $HOME"},
+		"A=\"one\ntwo\"\nB='one\ntwo'\nC=''":   {"A": "one\ntwo", "B": "one\ntwo", "C": ""},
+	} {
+		config := `{"a": {"command": "x", "envFile": ".env"}}`
+		servers, _, err := mcp.ReadConfigIn(project(t, "mcp.json", config, ".env", written))
+		require.NoError(t, err, written)
+		assert.Equal(t, want, servers[0].Env, written)
+	}
+}
+
 func TestConfigsThatAreTooDeepOrTooWide(t *testing.T) {
 	const deep, inJSON = "nested more than 100 levels", `{"a": {"command": "x"}, "$schema": %s}`
 	const inTOML = "b = %s\n[mcp_servers.a]\ncommand = 'x'"

@@ -10,7 +10,6 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
-	"github.com/joho/godotenv"
 
 	"github.com/keywave-go/keywave/tool/text"
 )
@@ -118,45 +117,4 @@ func resolve(dir, path string) string {
 		return path
 	}
 	return filepath.Join(dir, path)
-}
-
-// These stand for characters that godotenv must not interpret. No variable can have a NUL.
-const (
-	literalDollar    = "\x00d"
-	literalBackslash = "\x00b"
-)
-
-var (
-	// quotedWindowsPath matches a quoted value that begins like C:\a, .\a or \\host.
-	quotedWindowsPath = regexp.MustCompile(`(?m)^[^=\n]*=[ \t]*["']([A-Za-z]:|\.\.?|\\)\\[^\\].*`)
-
-	lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
-
-	// The first match counts, so only a backslash that begins no escape is hidden.
-	hideLiterals = strings.NewReplacer(
-		`\\`, `\\`, `\n`, `\n`, `\r\n`, `\r\n`, `\"`, `\"`, `\'`, `\'`, `\$`, `\`+literalDollar,
-		`\`, literalBackslash, "$", literalDollar,
-	)
-	restoreLiterals = strings.NewReplacer(literalBackslash, `\`, literalDollar, "$")
-)
-
-// readEnvFile reads a dotenv file. A $ in it stays as it is, because passwords can have one. So
-// does a backslash that begins no escape, and each one in a Windows path such as "C:\new\".
-func readEnvFile(file string) (map[string]string, error) {
-	data, err := text.ReadFile(file, maxConfig)
-	if err != nil {
-		return nil, fmt.Errorf("envFile: %w", err)
-	}
-	source := lineEnds.Replace(string(data)) + "\n"
-	source = quotedWindowsPath.ReplaceAllStringFunc(source, func(path string) string {
-		return strings.ReplaceAll(path, `\`, literalBackslash)
-	})
-	env, err := godotenv.Unmarshal(hideLiterals.Replace(source))
-	if err != nil { // it quotes the file, with its secrets
-		return nil, fmt.Errorf("envFile: %s: want NAME=value, with closed quotes, in entry %d", file, len(env)+1)
-	}
-	for name, value := range env {
-		env[name] = restoreLiterals.Replace(value)
-	}
-	return env, nil
 }
