@@ -91,9 +91,13 @@ func (t *tap) Read(ctx context.Context) (jsonrpc.Message, error) {
 				listener.(func(*jsonrpc.Response))(m)
 			}
 		case *jsonrpc.Request:
-			if m.Method == "notifications/progress" { // the SDK would let the result overtake it
+			switch m.Method { // the SDK would let the result overtake these
+			case "notifications/progress":
 				progress := link.Member[sdk.ProgressNotificationParams](m.Params)
 				t.owner.server.report(&progress)
+				continue
+			case "notifications/tools/list_changed":
+				t.owner.server.toolsChanged()
 				continue
 			}
 		}

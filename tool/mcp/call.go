@@ -96,9 +96,11 @@ func (s *server) send(ctx context.Context, t *sdk.Tool, params *sdk.CallToolPara
 	result, err := c.callTool(ctx, params)
 	order.ReportSent(ctx) // if it was cancelled before it was written
 	if response := answer.response.Load(); response != nil && response.Error == nil {
+		c.awaitList(ctx)
 		return response.Result, nil
 	}
 	if err == nil { // the transport cannot be tapped
+		c.awaitList(ctx)
 		return json.Marshal(result)
 	}
 	cause := context.Cause(ctx)

@@ -145,18 +145,19 @@ type server struct {
 	Server
 	client   *Client
 	claims   *claims.Server
-	tried    chan struct{} // is closed after the first attempt to connect
-	changed  chan struct{} // gets a value when the server has changed its list of tools
-	progress sync.Map      // func(*sdk.ProgressNotificationParams) for each call that runs, by its token
+	tried    chan struct{}      // is closed after the first attempt to connect
+	changed  chan chan struct{} // asks for the list of tools to be read, and the channel to be closed then
+	progress sync.Map           // func(*sdk.ProgressNotificationParams) for each call that runs, by its token
 
 	mu      sync.Mutex
 	conn    *connection       // nil: there is no connection
 	failure error             // why there is none
 	origins map[string]Origin // of the tools in the Set, by their names there
+	listed  chan struct{}     // the last channel that was sent to changed, or nil
 }
 
 func newServer(c *Client, description Server) (*server, error) {
-	s := &server{Server: description, client: c, tried: make(chan struct{}), changed: make(chan struct{}, 1)}
+	s := &server{Server: description, client: c, tried: make(chan struct{}), changed: make(chan chan struct{}, 1)}
 	s.failure = errors.New("it has not answered yet")
 	s.Timeout = cmp.Or(s.Timeout, 10*time.Minute)
 	s.Log = cmp.Or(s.Log, slog.New(slog.DiscardHandler)).With("server", s.Name)

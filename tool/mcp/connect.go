@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
@@ -20,6 +21,7 @@ const (
 	lastPause  = time.Minute
 
 	refreshPause = 100 * time.Millisecond // for a server that says without end that its list has changed
+	endless      = 10                     // so many changes in a row are taken for that
 )
 
 // A connection is a session with a server, or an attempt at one.
@@ -31,6 +33,8 @@ type connection struct {
 	remote  *link.Remote // nil without a URL
 	tapped  bool
 	schemas sync.Map // the json.RawMessage of each tool, while the list is read
+
+	changesInARow atomic.Int32 // how often the list has changed again before refreshPause was over
 
 	ctx context.Context // until it ends
 	end context.CancelCauseFunc
@@ -151,13 +155,19 @@ func (s *server) follow(c *connection) error {
 		select {
 		case err := <-ended:
 			return cmp.Or(err, sdk.ErrConnectionClosed)
-		case <-s.changed:
+		case listed := <-s.changed:
 			limited, cancel := context.WithTimeout(c.ctx, startTime)
 			if err := s.refresh(limited, c); err != nil {
 				s.Log.Warn("its new list of tools cannot be used, the old one stays", "error", err)
 			}
 			cancel()
+			close(listed)
 			time.Sleep(refreshPause)
+			if len(s.changed) > 0 {
+				c.changesInARow.Add(1)
+			} else {
+				c.changesInARow.Store(0)
+			}
 		}
 	}
 }

@@ -7,7 +7,12 @@
 //	defer client.Close()
 //	err = client.Ready(ctx) // says which servers are not connected; the tools of the others are there
 //
-// In the [tool.Set], the tool edit_file of the server files is called files__edit_file.
+// In the [tool.Set], the tool edit_file of the server files is called files__edit_file. A change of
+// tools that a server announces before it answers a call is in the Set when that call returns,
+// unless the server has announced changes without a break for a second.
+//
+// The model reads the content of a result. It also reads the structured result, unless all its
+// values are in that content.
 //
 // # Which calls overlap
 //
@@ -54,7 +59,8 @@
 // file of Gemini CLI, such as one in a folder .gemini.
 //
 // In an envFile, a quoted value that begins like C:\a, .\a or \\host keeps all its backslashes. In
-// other double quotes, \n, \r\n, \\, \$ and quotes are escapes, and other backslashes stay.
+// other double quotes, \n, \r\n, \\, \$ and quotes are escapes, and other backslashes stay. Unlike in
+// VS Code, a # within a word begins no comment, and a quoted value can have several lines.
 //
 // # Servers that fail
 //

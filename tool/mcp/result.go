@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strconv"
+	"strings"
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
@@ -30,8 +31,10 @@ func result(sent json.RawMessage) (out tool.Result, err error) {
 		return out, fmt.Errorf("the call has run, but its result cannot be read: %w", err)
 	}
 	out.IsError = r.IsError
+	var exact exactResult
 	if r.StructuredContent != nil {
-		out.Value, err = json.Marshal(r.StructuredContent)
+		_ = decodeExactly(sent, &exact) // the SDK has read it
+		out.Value, err = json.Marshal(exact.StructuredContent)
 	}
 	if len(r.Meta) > 0 && err == nil {
 		out.Meta, err = json.Marshal(r.Meta)
@@ -39,8 +42,13 @@ func result(sent json.RawMessage) (out tool.Result, err error) {
 	for _, c := range r.Content {
 		out.Content = append(out.Content, block(c))
 	}
-	if len(out.Content) == 0 && out.Value != nil {
+	if out.Value == nil {
+		return out, err
+	}
+	if strings.TrimSpace(out.Text()) == "" {
 		out.Content = []tool.Block{{JSON: out.Value}}
+	} else if rest := exact.notInContent(); rest != nil {
+		out.Content = append(out.Content, tool.Block{JSON: rest})
 	}
 	return out, err
 }

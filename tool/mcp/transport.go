@@ -51,9 +51,41 @@ func (s *server) address() link.Address {
 func (s *server) logProblem(problem string) { s.Log.Info(problem) }
 
 func (s *server) toolsChanged() {
+	s.mu.Lock() // or listed could end up as the older one of two channels
+	defer s.mu.Unlock()
+	listed := make(chan struct{})
 	select {
-	case s.changed <- struct{}{}:
+	case s.changed <- listed:
+		s.listed = listed
 	default: // the list is about to be read anyway
+	}
+}
+
+// awaitList waits until the Set has the changes that the server has announced so far. The next
+// request to the model then offers a tool that a call has unlocked.
+func (c *connection) awaitList(ctx context.Context) {
+	c.server.mu.Lock()
+	listed := c.server.listed
+	c.server.mu.Unlock()
+	if listed == nil || c.changesInARow.Load() >= endless { // each call would wait for a pause
+		return
+	}
+	select {
+	case <-listed:
+	case <-c.current.Done():
+	case <-ctx.Done():
+	}
+}
+
+// withoutListCache keeps the SDK from answering tools/list itself. The list is read again only after
+// a change, which the SDK does not learn if a tap has taken the notification.
+func withoutListCache(next sdk.MethodHandler) sdk.MethodHandler {
+	return func(ctx context.Context, method string, r sdk.Request) (sdk.Result, error) {
+		result, err := next(ctx, method, r)
+		if list, ok := result.(*sdk.ListToolsResult); ok && list != nil {
+			list.TTLMs = 0
+		}
+		return result, err
 	}
 }
 
@@ -67,6 +99,7 @@ func (s *server) newClient() *sdk.Client {
 		},
 	})
 	client.AddReceivingMiddleware(s.answerRoots)
+	client.AddSendingMiddleware(withoutListCache)
 	return client
 }
 
