@@ -15,8 +15,13 @@ import (
 
 // A message holds the calls of one response of the model, and their results.
 type message struct {
-	order *adapter.Order
-	calls []*call
+	order      *adapter.Order
+	calls      []*call
+	notOffered []string // the names of called tools that the request does not have
+
+	// givenUp says that Genkit returns without waiting for the calls. Nobody gets their results, and
+	// the host may begin a retry.
+	givenUp atomic.Bool
 }
 
 type call struct {
@@ -41,6 +46,8 @@ func newMessage(guard *adapter.Guard, tools []*ai.ToolDefinition, requests []*ai
 		m.calls = append(m.calls, c)
 		if slices.ContainsFunc(tools, func(t *ai.ToolDefinition) bool { return t.Name == r.Name }) {
 			m.order.Expect(c.Call)
+		} else {
+			m.notOffered = append(m.notOffered, r.Name)
 		}
 	}
 	return m, nil
