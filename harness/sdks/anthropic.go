@@ -106,7 +106,7 @@ func anthropicRequest(tools tool.Tools, model, question string) (anthropic.Messa
 // anthropicResults returns the content of the message that answers the calls.
 func anthropicResults(calls []tool.Call, done []tool.Result) (results []anthropic.ContentBlockParamUnion) {
 	for i, r := range done {
-		results = append(results, anthropic.NewToolResultBlock(calls[i].ID, r.Text(), r.IsError))
+		results = append(results, anthropic.NewToolResultBlock(calls[i].ID, resultText(r), r.IsError))
 	}
 	for _, b := range attachments(calls, done) {
 		block := anthropic.NewTextBlock(b.Text)

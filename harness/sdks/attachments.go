@@ -2,10 +2,22 @@ package sdks
 
 import (
 	"encoding/base64"
+	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/keywave-go/keywave/tool"
 )
+
+// resultText returns the text for the model. A tool can return nothing, and Anthropic refuses a blank
+// text.
+func resultText(r tool.Result) string {
+	text := r.Text()
+	if strings.TrimSpace(text) == "" {
+		return "(no output)"
+	}
+	return text
+}
 
 // attachments returns what [tool.Result.Text] leaves out: the images and notes of the results.
 // Each block has a Text, or a File that is an image. Send them after the results as content of the
@@ -13,17 +25,17 @@ import (
 func attachments(calls []tool.Call, results []tool.Result) (blocks []tool.Block) {
 	for i, r := range results {
 		for _, b := range r.Content {
-			if isImage(b) {
+			if image, ok := asImage(b); ok {
 				caption := "Image in the result of " + calls[i].Name + " " + calls[i].ID + ":"
-				blocks = append(blocks, tool.Block{Text: caption}, b)
+				blocks = append(blocks, tool.Block{Text: caption}, image)
 			}
 		}
 		for _, note := range r.Notes {
 			text := tool.Result{Content: note.Content}.Text()
 			blocks = append(blocks, tool.Block{Text: "Note from " + note.Source + ":\n" + text})
 			for _, b := range note.Content {
-				if isImage(b) {
-					blocks = append(blocks, b)
+				if image, ok := asImage(b); ok {
+					blocks = append(blocks, image)
 				}
 			}
 		}
@@ -34,8 +46,14 @@ func attachments(calls []tool.Call, results []tool.Result) (blocks []tool.Block)
 // imageTypes are the types that all three providers accept.
 var imageTypes = []string{"image/png", "image/jpeg", "image/webp"}
 
-func isImage(b tool.Block) bool {
-	return b.File != nil && len(b.File.Data) > 0 && slices.Contains(imageTypes, b.File.MediaType)
+// asImage returns a block as an image, if it is one. The type comes from the data, because providers
+// refuse the whole request if a tool has named another one.
+func asImage(b tool.Block) (image tool.Block, ok bool) {
+	if b.File == nil {
+		return tool.Block{}, false
+	}
+	file := &tool.File{MediaType: http.DetectContentType(b.File.Data), Data: b.File.Data}
+	return tool.Block{File: file}, slices.Contains(imageTypes, file.MediaType)
 }
 
 func dataURL(f *tool.File) string {

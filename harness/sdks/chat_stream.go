@@ -11,7 +11,9 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
-// StreamOpenAIChat is like [StreamOpenAI], but uses chat completions, which most servers offer.
+// StreamOpenAIChat is like [StreamOpenAI], but uses chat completions. It is not for models that want
+// their reasoning back, such as Gemini 3 and DeepSeek's thinking mode: the SDK drops it, and they
+// refuse the second request. For those, use package harness/openai, or [StreamGoogle] for Gemini.
 func StreamOpenAIChat(ctx context.Context, client openai.Client, tools tool.Tools, model, question string, show func(text string)) (answer string, err error) {
 	request := openai.ChatCompletionNewParams{Model: model}
 	request.Messages = append(request.Messages, openai.UserMessage(question))
@@ -63,7 +65,7 @@ func receiveChat(ctx context.Context, client openai.Client, request openai.ChatC
 // chatResults returns the messages that answer the calls.
 func chatResults(calls []tool.Call, done []tool.Result) (messages []openai.ChatCompletionMessageParamUnion) {
 	for i, r := range done {
-		messages = append(messages, openai.ToolMessage(r.Text(), calls[i].ID))
+		messages = append(messages, openai.ToolMessage(resultText(r), calls[i].ID))
 	}
 	var parts []openai.ChatCompletionContentPartUnionParam
 	for _, b := range attachments(calls, done) {

@@ -93,7 +93,7 @@ func googleConfig(tools tool.Tools) *genai.GenerateContentConfig {
 func googleResults(calls []tool.Call, done []tool.Result) []*genai.Content {
 	var results, attached []*genai.Part
 	for i, r := range done {
-		results = append(results, functionResponse(calls[i].ID, calls[i].Name, r.Text(), r.IsError))
+		results = append(results, functionResponse(calls[i].ID, calls[i].Name, resultText(r), r.IsError))
 	}
 	for _, b := range attachments(calls, done) {
 		part := genai.NewPartFromText(b.Text)

@@ -93,7 +93,7 @@ func openAIRequest(tools tool.Tools, model, question string) (responses.Response
 // openAIResults returns the items that answer the calls.
 func openAIResults(calls []tool.Call, done []tool.Result) (results responses.ResponseInputParam) {
 	for i, r := range done {
-		result := responses.ResponseInputItemParamOfFunctionCallOutput(r.Text())
+		result := responses.ResponseInputItemParamOfFunctionCallOutput(resultText(r))
 		result.OfFunctionCallOutput.CallID = openai.String(calls[i].ID)
 		results = append(results, result)
 	}
