@@ -34,8 +34,8 @@
 //
 // A client on 2026-07-28 is asked for its roots by the answer input_required. The first call in
 // which a server asks for them therefore begins again. From then on, each call asks before it runs,
-// and calls run in the order of the client's repeats. If programs can write, each call asks from the
-// start.
+// and calls run in the order of the client's repeats. The first program that can write has the same
+// effect, but asks before it runs.
 //
 // # Which calls wait
 //
