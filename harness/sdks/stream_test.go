@@ -60,7 +60,7 @@ var providers = map[string]struct {
 			`{"type":"message_delta","delta":{"stop_reason":"end_turn"}}`,
 			`{"type":"message_stop"}`,
 		},
-		image: `"data":"cG5n","media_type":"image/png"`,
+		image: `"data":"iVBORw0KGgo=","media_type":"image/png"`,
 		stream: func(ctx context.Context, url string, tools tool.Tools, show func(string)) (string, error) {
 			client := anthropic.NewClient(anthropicoption.WithBaseURL(url), anthropicoption.WithAPIKey("key"))
 			return StreamAnthropic(ctx, client, tools, "m", "Draw.", show)
@@ -78,7 +78,7 @@ var providers = map[string]struct {
 			`{"type":"response.completed","response":{"status":"completed","output":[` +
 				`{"type":"message","content":[{"type":"output_text","text":"Done."}]}]}}`,
 		},
-		image: `"image_url":"data:image/png;base64,cG5n"`,
+		image: `"image_url":"data:image/png;base64,iVBORw0KGgo="`,
 		stream: func(ctx context.Context, url string, tools tool.Tools, show func(string)) (string, error) {
 			return StreamOpenAI(ctx, openAIClient(url), tools, "m", "Draw.", show)
 		},
@@ -93,7 +93,7 @@ var providers = map[string]struct {
 			`{"choices":[{"delta":{"content":"Do"}}]}`,
 			`{"choices":[{"delta":{"content":"ne."},"finish_reason":"stop"}]}`,
 		},
-		image: `"url":"data:image/png;base64,cG5n"`,
+		image: `"url":"data:image/png;base64,iVBORw0KGgo="`,
 		stream: func(ctx context.Context, url string, tools tool.Tools, show func(string)) (string, error) {
 			return StreamOpenAIChat(ctx, openAIClient(url), tools, "m", "Draw.", show)
 		},
@@ -107,7 +107,7 @@ var providers = map[string]struct {
 			`{"candidates":[{"content":{"parts":[{"text":"Hm.","thought":true},{"text":"Do"}]}}]}`,
 			`{"candidates":[{"content":{"parts":[{"text":"ne."}]},"finishReason":"STOP"}]}`,
 		},
-		image: `"data":"cG5n","mimeType":"image/png"`,
+		image: `"data":"iVBORw0KGgo=","mimeType":"image/png"`,
 		stream: func(ctx context.Context, url string, tools tool.Tools, show func(string)) (string, error) {
 			config := &genai.ClientConfig{APIKey: "key", Backend: genai.BackendGeminiAPI, HTTPOptions: genai.HTTPOptions{BaseURL: url}}
 			client, err := genai.NewClient(ctx, config)
@@ -130,7 +130,7 @@ func drawing(t *testing.T) (tools tool.Tools, drawn *[]string) {
 		Run: func(_ context.Context, in subject) (tool.Result, error) {
 			*drawn = append(*drawn, in.Text)
 			return tool.Result{
-				Content: []tool.Block{{File: &tool.File{MediaType: "image/png", Data: []byte("png")}}},
+				Content: []tool.Block{{File: &tool.File{MediaType: "image/png", Data: []byte("\x89PNG\r\n\x1a\n")}}},
 				Notes:   []tool.Note{{Content: tool.Text("The ink is low.").Content}},
 			}, nil
 		},

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -14,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/internal/oddtools"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -132,5 +135,35 @@ func TestLlamaServer(t *testing.T) {
 		screen, steps := work(t, "", "--max-steps=3", "strict")
 		assert.Equal(t, 1, strings.Count(screen, "with simpler ids"), screen)
 		assert.Len(t, steps, 3)
+	})
+}
+
+// The server makes a grammar of all schemas, so one that it cannot read fails every request.
+func TestLlamaReadsOddSchemas(t *testing.T) {
+	url := startLlama(t)
+	// offer sends a schema as it is, like a loop of one's own. Three tokens are the call of read.
+	offer := func(t *testing.T, schema []byte) (answer string) {
+		request := fmt.Sprintf(`{"max_tokens":3,"messages":[{"role":"user","content":"go"}],"tools":[
+			{"type":"function","function":{"name":"odd","parameters":%s}},
+			{"type":"function","function":{"name":"read","parameters":{"properties":{"path":{}}}}}]}`, schema)
+		response, err := http.Post(url+"/chat/completions", "application/json", strings.NewReader(request))
+		require.NoError(t, err)
+		defer response.Body.Close()
+		body, err := io.ReadAll(response.Body)
+		require.NoError(t, err)
+		return string(body)
+	}
+	for _, c := range append([]oddtools.Case{oddtools.Alternatives, oddtools.Tuple}, oddtools.Schemas...) {
+		t.Run(c.Name, func(t *testing.T) {
+			odd, err := c.New()
+			require.NoError(t, err)
+			assert.Contains(t, offer(t, odd.Parameters), `"name":"read"`)
+		})
+	}
+	t.Run("control without keywave", func(t *testing.T) {
+		answer := offer(t, []byte(`{"type":"object","properties":{"v":true}}`))
+		assert.Contains(t, answer, "Unrecognized schema: true")
+		answer = offer(t, []byte(`{"type":"object","properties":{"v":{"$ref":"#"}}}`))
+		assert.Contains(t, answer, "Unsupported ref: #")
 	})
 }

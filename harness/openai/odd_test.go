@@ -1,0 +1,40 @@
+package openai_test
+
+import (
+	"context"
+	"slices"
+	"testing"
+
+	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/internal/oddtools"
+	"github.com/keywave-go/keywave/harness/openai"
+	"github.com/keywave-go/keywave/harness/session"
+	"github.com/keywave-go/keywave/tool"
+)
+
+func TestOddToolsWorkInTheAgent(t *testing.T) {
+	cases := slices.Concat(oddtools.Schemas, oddtools.Results)
+	cases = append(cases, oddtools.Alternatives, oddtools.Tuple.Refused())
+	// After the refusal of one image, the agent sends none.
+	cases = append(cases, oddtools.BrokenImage.WithoutImages())
+	t.Run("chat", func(t *testing.T) { oddtools.Chat.Test(t, cases, agentLoop(openai.Chat)) })
+	t.Run("responses", func(t *testing.T) {
+		oddtools.Responses.Test(t, cases, agentLoop(openai.Responses))
+	})
+}
+
+func agentLoop(api openai.API) oddtools.Loop {
+	return func(ctx context.Context, url string, tools tool.Tools) (string, error) {
+		model, err := openai.New(openai.Config{Model: "m", BaseURL: url, API: api})
+		if err != nil {
+			return "", err
+		}
+		log := session.OpenMemory()
+		defer log.Close()
+		agent, err := harness.New(ctx, log, harness.Config{Model: model, Tools: tools})
+		if err != nil {
+			return "", err
+		}
+		return agent.Ask(ctx, "Go.")
+	}
+}
