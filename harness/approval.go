@@ -92,7 +92,7 @@ func (s *step) take() error {
 // that it uses, and the model must read the reason even if the call now fails for another cause.
 func (s *step) takeAnswer(question session.Question, answer tool.Answer) error {
 	err := s.take()
-	if err != nil || answer.Allow {
+	if err != nil || answer.Allow || answer.Result != nil {
 		return err
 	}
 	_, err = s.log.Append(session.Event{Type: session.Answered, At: question.At, Text: answer.Text})

@@ -33,7 +33,8 @@
 //	New, Continue    change nothing; Continue returns ErrPending
 //	Steer            returns ErrNoTurn
 //
-// Questions do not expire, and can be answered in any order.
+// Questions do not expire, and can be answered in any order. The call of an external tool
+// ([tool.Spec.External]) is a question too. If the turn ends while it is out, it is INTERRUPTED.
 //
 // Only a paused turn outlives its process. If the process ends before the pause, or while it works
 // on an answer, the turn ends as after any crash, and its other questions are closed too.

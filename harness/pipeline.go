@@ -89,7 +89,7 @@ func readGrants(log *session.Log) (grants []hooks.Grant) {
 
 func appendGrants(grants []hooks.Grant, calls []*session.Call) []hooks.Grant {
 	for _, c := range calls {
-		if c.Allowed && c.Always {
+		if c.Always && (c.Allowed || c.External) {
 			grants = append(grants, hooks.Grant{Fingerprint: c.Fingerprint, Scope: c.Scope})
 		}
 		grants = appendGrants(grants, c.Calls)

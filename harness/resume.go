@@ -94,6 +94,8 @@ func outcome(c *session.Call, damaged bool) tool.Result {
 	switch {
 	case c.Result != nil && !c.Postponed():
 		return *c.Result
+	case c.External && c.Refusal == nil:
+		return tool.Result{Code: tool.Interrupted}
 	case c.Postponed() && c.Result.Pending.Question != "" && !damaged:
 		return tool.Result{Code: tool.ApprovalUnavailable}
 	case c.Started.IsZero() && !damaged: // a damaged log may have lost the start

@@ -3,6 +3,7 @@ package harness
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -65,6 +66,9 @@ func (s *step) inLane(n int, submit func(lane *tool.Lane, done func(int, tool.Re
 	s.lane, s.turn.step = lane, s // for CancelCall
 	s.mu.Unlock()
 	err = cmp.Or(err, lane.Close())
+	if errors.Is(err, tool.ErrPending) {
+		s.wrongAnswer = err
+	}
 	if len(results) == n {
 		return results, nil // after a cancel or an abandoned body as well
 	}
@@ -102,7 +106,7 @@ func (s *step) record(e tool.Event) error {
 	case tool.Waiting:
 		record.Wait = wait(at, e.Wait)
 	case tool.Asked:
-		record.Text = e.Ask.Reason
+		record.Text, record.External = e.Ask.Reason, e.Ask.External
 	case tool.Answered:
 		if s.refusalIsLogged(at) {
 			return nil
@@ -118,7 +122,8 @@ func (s *step) record(e tool.Event) error {
 		}
 	}
 	_, err := s.log.Append(record)
-	if err != nil || e.Stage != tool.Started || e.Call.Parent != nil { // after a crash, it is enough to know that the parent has started
+	begins := e.Stage == tool.Started || record.External
+	if err != nil || !begins || e.Call.Parent != nil { // after a crash, it is enough to know that the parent has started
 		return err
 	}
 	return s.log.Sync()

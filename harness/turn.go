@@ -50,6 +50,8 @@ type turn struct {
 	answer string // the last text of the model
 	last   count  // of the last request, unless the conversation was shortened since
 	warned bool   // that the server cuts the input
+
+	wrongAnswer error // of Approve, which has paused the turn
 }
 
 // run runs a turn that delivers a message. 0 is none.
@@ -112,7 +114,7 @@ func (t *turn) run(first stepFunc) (answer string, err error) {
 	if err == errPaused || t.paused() {
 		paused, logErr := t.pause(stopWatching)
 		if paused {
-			return t.answer, cmp.Or(logErr, t.log.Sync(), err)
+			return t.answer, cmp.Or(logErr, t.log.Sync(), t.wrongAnswer, err)
 		}
 	}
 	if t.ctx.Err() != nil {

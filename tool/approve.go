@@ -41,11 +41,44 @@ func (j *job) queue(ctx context.Context, q Question) error {
 
 // Approve implements [exec.Job].
 func (j *job) Approve(ctx context.Context) bool {
-	ok, err := j.ask(ctx)
+	ok, err := j.awaitAnswers(ctx)
 	if err != nil {
 		j.lane.lane.Cancel(err)
 	}
 	return ok
+}
+
+// awaitAnswers gets the approval of the call and, if it is external, its result.
+func (j *job) awaitAnswers(ctx context.Context) (ok bool, err error) {
+	if j.cleared {
+		return j.handOut(ctx)
+	}
+	ok, err = j.ask(ctx)
+	if !ok || !j.lacksResult() {
+		return ok, err
+	}
+	// The lane would ask the policy again only after the work was done.
+	ask, refusal := j.judge(ctx)
+	switch {
+	case refusal != nil:
+		j.refused.Store(refusal)
+		return false, nil
+	case ask != nil:
+		j.refuse(Denied, needsApprovalNow)
+		return false, nil
+	}
+	return j.handOut(ctx)
+}
+
+// startAsking runs the stopwatches of the lane and of those above it, until stop is called.
+func (j *job) startAsking() (stop func()) {
+	add := func(n int) {
+		for outer := j; outer != nil; outer = jobOf(outer.lane.ctx) {
+			outer.lane.asking.add(n)
+		}
+	}
+	add(1)
+	return func() { add(-1) }
 }
 
 // ask asks the question of the call and reports whether the call may run. If not, it notes why. An error comes from the
@@ -59,10 +92,8 @@ func (j *job) ask(ctx context.Context) (ok bool, err error) {
 		}
 		j.question = session.questions.join(ctx, q)
 	}
-	for outer := j; outer != nil; outer = jobOf(outer.lane.ctx) {
-		outer.lane.asking.add(1)
-		defer outer.lane.asking.add(-1)
-	}
+	stop := j.startAsking()
+	defer stop()
 	if !j.question.wait(ctx) {
 		return false, nil
 	}
@@ -126,7 +157,7 @@ func (j *job) answerTo(ctx context.Context, q Question) (*Answer, error) {
 	case err != nil:
 		j.refuse(ApprovalUnavailable, err)
 	default:
-		j.asked.Answer = &a
+		j.takeAnswer(a)
 	}
 	return j.asked.Answer, nil
 }

@@ -28,7 +28,7 @@ const (
 	Cancelled     Code = "CANCELLED"      // while the body ran
 	TimedOut      Code = "TIMED_OUT"      // while the body ran
 	Abandoned     Code = "ABANDONED"      // the body did not return within the grace period, and may still run
-	Interrupted   Code = "INTERRUPTED"    // the process ended while the body ran
+	Interrupted   Code = "INTERRUPTED"    // the process ended while the body ran, or an external call got no result
 	Panicked      Code = "PANICKED"       // the body, or middleware; Meta has the stack
 	InvalidOutput Code = "INVALID_OUTPUT" // the body returned what is not valid JSON
 	Withheld      Code = "WITHHELD"       // by a review or middleware, or because it could not be recorded
@@ -64,6 +64,8 @@ var endings = map[Code]string{
 	ProgramFailed:       "failed",
 }
 
+const mayHaveEffect = "It may have had an effect: check before you try again."
+
 // ended returns the result of a call that has ended with a code. The text names the reason and says whether the call may have
 // had an effect.
 func ended(c Code, name string, reason any) Result {
@@ -78,7 +80,7 @@ func ended(c Code, name string, reason any) Result {
 	}
 	effect := "Nothing was done."
 	if c.MayHaveRun() {
-		effect = "It may have had an effect: check before you try again."
+		effect = mayHaveEffect
 	}
 	if !validName.MatchString(name) {
 		name = strconv.Quote(clip.Shorten(name, 100))

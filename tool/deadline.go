@@ -24,6 +24,15 @@ type deadlineError struct{ timeout time.Duration }
 func (e deadlineError) Error() string { return fmt.Sprintf("it timed out after %v", e.timeout) }
 func (deadlineError) Unwrap() error   { return context.DeadlineExceeded }
 
+// withRunTimeout returns a context that ends after [Spec.RunTimeout].
+func (j *job) withRunTimeout(ctx context.Context) (_ context.Context, stop func()) {
+	timeout := j.call.Tool.runTimeout
+	if timeout == 0 {
+		return ctx, func() {}
+	}
+	return j.withDeadline(ctx, time.Now().Add(timeout), deadlineError{timeout})
+}
+
 // withDeadline returns a context for the body that ends at a deadline. The lane is told as well,
 // so that its grace period begins.
 func (j *job) withDeadline(ctx context.Context, deadline time.Time, cause error) (context.Context, func()) {

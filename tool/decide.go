@@ -25,9 +25,9 @@ func (j *job) Prepare(ctx context.Context) (exec.Decision, error) {
 		return exec.Refuse, nil
 	case ask == nil:
 		j.turn.end()
-		return exec.Proceed, nil
+		return j.proceed(ctx)
 	case waited: // the call may hold claims, and an answer can take long
-		j.refuse(Denied, "it needs approval now; call it again")
+		j.refuse(Denied, needsApprovalNow)
 		return exec.Refuse, nil
 	}
 	if err := j.queue(ctx, *ask); err != nil {
@@ -39,60 +39,83 @@ func (j *job) Prepare(ctx context.Context) (exec.Decision, error) {
 	if ok, err := j.ask(ctx); !ok || err != nil {
 		return exec.Refuse, err
 	}
+	if j.lacksResult() { // the policy must decide again before the call is handed out
+		return j.Prepare(ctx)
+	}
 	return exec.Proceed, nil
+}
+
+const needsApprovalNow = "it needs approval now; call it again"
+
+// proceed is the decision for a call that may run. An external one first waits for its result.
+func (j *job) proceed(ctx context.Context) (exec.Decision, error) {
+	if !j.lacksResult() {
+		return exec.Proceed, nil
+	}
+	j.cleared = true
+	return exec.Ask, j.observe(ctx, Event{Stage: Waiting, Wait: exec.Wait{For: exec.WaitApproval}})
 }
 
 // decide returns a question if a person must allow the call, or a result if the call must not run.
 func (j *job) decide(ctx context.Context) (ask *Question, refusal *Result) {
-	deny := func(c Code, reason any) (*Question, *Result) {
-		r := ended(c, j.name, reason)
-		return nil, &r
-	}
-	// An outage during the answer to one question must not close the others.
-	fail := func(r Result) (*Question, *Result) {
-		if j.unanswered {
-			return deny(Pending, nil)
-		}
-		return nil, &r
-	}
 	if refusal := j.refused.Load(); refusal != nil {
 		return nil, refusal
 	}
+	if j.out.Load() {
+		return nil, j.refusalWhileOut()
+	}
 	j.behindPause = j.followsPause()
 	if j.behindPause != nil {
-		return deny(NotRun, j.blamePause())
+		return j.deny(NotRun, j.blamePause())
 	}
 	if j.followsPending() {
-		return deny(Pending, nil)
+		return j.deny(Pending, nil)
 	}
 	if j.call.invalid() { // its tool can be missing only for now
-		return fail(j.call.refusal(j.lane.tools))
+		return j.fail(j.call.refusal(j.lane.tools))
 	}
 	j.cause = j.dependsOn()
 	if j.cause != nil {
-		return deny(NotRun, j.blame())
+		return j.deny(NotRun, j.blame())
 	}
 	if j.call.lookupErr != nil {
-		return fail(j.call.refusal(j.lane.tools))
+		return j.fail(j.call.refusal(j.lane.tools))
 	}
 	if j.late != nil && !time.Now().Before(j.call.Deadline) {
-		return fail(ended(NotRun, j.name, j.late))
+		return j.fail(ended(NotRun, j.name, j.late))
 	}
-	v, err := j.lane.pipeline.verdict(ctx, j.call)
+	return j.judge(ctx)
+}
+
+func (j *job) deny(c Code, reason any) (*Question, *Result) {
+	return nil, new(ended(c, j.name, reason))
+}
+
+// fail keeps an open question open: an outage during the answer to another one must not close it.
+func (j *job) fail(r Result) (*Question, *Result) {
+	if j.unanswered {
+		return j.deny(Pending, nil)
+	}
+	return nil, &r
+}
+
+// judge is the part of decide that asks the policy. It uses nothing that belongs to the lane's driver.
+func (j *job) judge(ctx context.Context) (ask *Question, refusal *Result) {
+	v, err := j.lane.verdict(ctx, j.call)
 	cancelled := ctx.Err() != nil // then the lane does not run the call
 	switch {
 	case cancelled && (errors.Is(err, ctx.Err()) || errors.Is(err, context.Cause(ctx))):
 		return nil, nil
 	case err != nil:
-		return fail(ended(Denied, j.name, fmt.Errorf("the policy failed: %w", err)))
+		return j.fail(ended(Denied, j.name, fmt.Errorf("the policy failed: %w", err)))
 	case v.Action == Fail:
 		return nil, new(certainFailure(j.name, v.Reason))
 	case v.Action != Ask && v.Action != Allow:
-		return deny(Denied, v.Reason)
+		return j.deny(Denied, v.Reason)
 	case cancelled:
 		return nil, nil
 	case j.asked.rejected(): // that counts even if nobody would be asked now
-		return &Question{Call: j.call, Reason: j.asked.Reason, Scope: j.asked.Scope, ID: j.asked.ID}, nil
+		return j.lastQuestion(), nil
 	case v.Action == Allow || j.isApproved(v.Scope) || j.allowed(v.Scope):
 		return nil, nil
 	}
@@ -107,10 +130,13 @@ func (j *job) isApproved(scope string) bool {
 	return j.approved == j.call.Tool && (!j.resumed || scope == j.asked.Scope)
 }
 
-func (p *Pipeline) verdict(ctx context.Context, c *Invocation) (Verdict, error) {
+func (l *Lane) verdict(ctx context.Context, c *Invocation) (Verdict, error) {
+	p := l.pipeline
 	if p.Policy == nil {
 		return Verdict{Action: Allow}, nil
 	}
+	l.judging <- struct{}{} // an approved external call comes here while the driver goes on
+	defer func() { <-l.judging }()
 	return safely(func() (Verdict, error) { return p.Policy(ctx, c) })
 }
 

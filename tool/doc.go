@@ -38,6 +38,7 @@
 //
 // If several people share a Pipeline, set [Pipeline.Session], or one person's "always" counts for
 // all. An approval can also come hours later, in another process: see [ErrPending].
+// So can the result of a tool that runs elsewhere, such as in a browser: see [Spec.External].
 //
 // # In a body
 //

@@ -48,6 +48,10 @@ type job struct {
 
 	resumedQuestion string // the ID of the question that was open before the resumption
 
+	cleared  bool        // an external call needs no approval, or has it
+	out      atomic.Bool // it was handed out, also before a resumption, and not rejected
+	external *Result     // what has come back
+
 	innerQuestions openQuestions
 	behindPause    *cause // the call because of whose sub-agent this one is skipped
 
@@ -75,6 +79,9 @@ func (j *job) Arguments() []byte { return j.call.Arguments }
 // Lookup implements the optional method of [exec.Job]. The lane calls it before it classifies a call
 // that has not started, so this is where the call gets its tool.
 func (j *job) Lookup(outdated bool) func(context.Context) {
+	if j.keepsClass() {
+		return nil
+	}
 	keepsTool := j.started || j.call.bound.run != nil && lookupTool(j.lane.tools, j.call.Call.Name) == j.call.Tool
 	if !keepsTool {
 		c := *j.call
@@ -88,8 +95,14 @@ func (j *job) Lookup(outdated bool) func(context.Context) {
 	return j.call.dueLookup(outdated)
 }
 
+// keepsClass reports whether the work of the call is done, so that other claims must not refuse it.
+func (j *job) keepsClass() bool { return j.started && j.out.Load() }
+
 // Classify implements [exec.Job].
 func (j *job) Classify() plan.Call {
+	if j.keepsClass() {
+		return j.call.Class
+	}
 	class, err := j.call.classify()
 	if j.call.bound.lookup == nil {
 		err = nil
@@ -131,11 +144,9 @@ func (j *job) Run(ctx context.Context) (o exec.Outcome) {
 		j.lane.lane.Cancel(err)
 		return exec.Outcome{Err: &exec.NotRunError{Call: j.index, Cause: err}}
 	}
-	if timeout := j.call.Tool.runTimeout; timeout > 0 {
-		limited, stop := j.withDeadline(ctx, time.Now().Add(timeout), deadlineError{timeout})
-		defer stop()
-		ctx = limited
-	}
+	ctx, stop := j.withRunTimeout(ctx)
+	defer stop()
+	j.ran.Store(j.out.Load()) // whatever middleware says
 	ctx = context.WithValue(ctx, jobKey{}, j)
 	ctx = starts.With(ctx, j.start)
 	r, err := j.lane.pipeline.handler()(ctx, j.call)
@@ -157,14 +168,22 @@ func body(ctx context.Context, c *Invocation) (Result, error) {
 	token, _ := exec.FencingToken(ctx)
 	j.token.Store(token)
 	j.ran.Store(true)
-	r, err := j.call.bound.run(ctx)
-	if r.Code != "" && (r.Code != ProgramFailed || !j.call.Tool.MakesCalls) { // the other codes are for hosts
+	r, err := j.runTool(ctx)
+	ofProgram := r.Code == ProgramFailed && j.call.Tool.MakesCalls && j.external == nil
+	if r.Code != "" && !ofProgram { // the other codes are for hosts
 		if len(r.Content) == 0 {
 			r.Content = Text("failed with " + string(r.Code)).Content
 		}
 		r.Code, r.IsError = "", true
 	}
 	return r, err
+}
+
+func (j *job) runTool(ctx context.Context) (Result, error) {
+	if j.external != nil {
+		return *j.external, nil
+	}
+	return j.call.bound.run(ctx)
 }
 
 // A notRunError says why the body was not run, although middleware has called it.
@@ -242,6 +261,9 @@ func (j *job) Settled(ctx context.Context, o exec.Outcome) error {
 		j.result, j.reviewable = o.Value.(Result), true
 	} else {
 		j.result = j.failure(o.Err)
+	}
+	if o.Err != nil && j.out.Load() {
+		j.result = j.failureWhileOut(j.result, o.Err)
 	}
 	j.result.FencingToken = j.token.Load()
 	if o.Err != nil && j.result.Code == Pending {

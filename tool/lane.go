@@ -51,13 +51,15 @@ func (l *Lane) complete(results []Result) error {
 			results[i] = j.result
 		case j.ran.Load():
 			results[i] = ended(Withheld, j.name, err)
+		case j.out.Load():
+			results[i] = ended(Interrupted, j.name, err)
 		default:
 			results[i] = ended(NotRun, j.name, err)
 		}
 	}
 	pending := slices.ContainsFunc(results, func(r Result) bool { return r.Code == Pending && r.Pending != nil })
 	switch {
-	case !pending:
+	case !pending, errors.Is(err, ErrPending):
 		return err
 	case err == nil:
 		return ErrPending
@@ -67,6 +69,9 @@ func (l *Lane) complete(results []Result) error {
 
 // Classify returns how calls may overlap, without running them. If a call is exclusive because something is wrong with it,
 // errs says what.
+//
+// A plan made from the answer can go stale: an earlier call can change what a later one claims, as
+// with a look-up. [Run] classifies again for that reason. Do so after each wave if you run them yourself.
 func Classify(t Tools, calls []Call) (classes []plan.Call, errs []error) {
 	return new(Pipeline).Classify(t, calls)
 }
@@ -110,6 +115,9 @@ type Lane struct {
 	pending  []pendingClaim // only that goroutine uses them
 	paused   []failure      // see openQuestions; only that goroutine uses them
 
+	judging chan struct{}         // is full while the policy is called
+	misfit  atomic.Pointer[error] // the first answer of Approve that was of the wrong kind
+
 	mu   sync.Mutex
 	jobs map[int]*job // by their index, until they are committed
 	next int          // the index of the next call
@@ -126,6 +134,7 @@ var lanes, submissions atomic.Uint64 // the number of the last one
 func (p *Pipeline) Open(ctx context.Context, t Tools, opts ...exec.Option) (*Lane, error) {
 	ctx = exec.WithoutChecks(ctx) // for the hooks
 	l := &Lane{ctx: ctx, number: lanes.Add(1), pipeline: p, tools: t, jobs: map[int]*job{}}
+	l.judging = make(chan struct{}, 1)
 	if outer := jobOf(ctx); outer != nil && p.empty() {
 		l.parent, l.pipeline = outer, outer.lane.pipeline
 		outer.firstLane.CompareAndSwap(0, l.number)
@@ -215,16 +224,22 @@ func (l *Lane) Cancel(i int, cause error) {
 
 // Close waits until all calls have ended. After a cancel of the context it returns the cause.
 //
-// It does not return [ErrPending]: look for results with the code [Pending]. Conflicting calls of
-// later messages are pending too, so resume the messages in their order.
+// It returns [ErrPending] only after a wrong [Answer]: look for results with the code [Pending].
+// Conflicting calls of later messages are pending too, so resume the messages in their order.
 func (l *Lane) Close() error {
 	l.lane.Close()
-	return l.lane.Wait()
+	return l.Wait()
 }
 
 // Wait waits until Close has returned, or until the lane has failed, for example because Observe returned an error. Then calls
 // get no results any more. It returns the same error as Close.
-func (l *Lane) Wait() error { return l.lane.Wait() }
+func (l *Lane) Wait() error {
+	err := l.lane.Wait()
+	if misfit := l.misfit.Load(); misfit != nil && err == nil {
+		return fmt.Errorf("%w: %w", ErrPending, *misfit)
+	}
+	return err
+}
 
 // ApprovalTime returns for how long, so far, at least one question has been open about a call of
 // the lane or a call that their bodies make. A limit on time can leave that out.

@@ -35,6 +35,9 @@ type PendingCall struct {
 	Reason   string `json:"reason,omitempty"` // of the question
 	Scope    string `json:"scope,omitempty"`  // of the question
 
+	// External says that the call was handed out, so it may have run. See [Question.External].
+	External bool `json:"external,omitempty"`
+
 	// State is what [Pipeline.Resume] must know about the message so far. Store it unchanged.
 	State json.RawMessage `json:"state,omitempty"`
 }
@@ -56,6 +59,14 @@ type askedQuestion struct {
 	Reason string  `json:"reason,omitempty"`
 	Scope  string  `json:"scope,omitempty"`
 	Answer *Answer `json:"answer,omitempty"` // nil: it is open
+
+	External bool `json:"external,omitempty"`
+}
+
+// lastQuestion returns the question that j.asked stands for.
+func (j *job) lastQuestion() *Question {
+	q := j.asked
+	return &Question{Call: j.call, Reason: q.Reason, Scope: q.Scope, ID: q.ID, External: q.External}
 }
 
 func (q askedQuestion) open() bool     { return q.ID != "" && q.Answer == nil }
@@ -105,13 +116,37 @@ func (j *job) boundID(nonce, scope, arguments string) string {
 
 // postpone makes the call pending.
 func (j *job) postpone() {
-	if j.lane.parent != nil {
-		j.refuse(ApprovalUnavailable, "a call that a tool or a program makes cannot wait for a later answer; "+
-			"call it directly")
+	const inBody = "a call that a tool or a program makes cannot wait for a later answer; call it directly"
+	switch {
+	case j.lane.parent != nil && j.out.Load():
+		j.refuse(Interrupted, inBody)
+	case j.lane.parent != nil:
+		j.refuse(ApprovalUnavailable, inBody)
+	case j.out.Load(): // it is decided that the call may run, so later questions need not wait
+		j.refuse(Pending, nil)
+	default:
+		j.turn.postpone()
+		j.refuse(Pending, nil)
+	}
+}
+
+// takeAnswer keeps what Approve has returned. An answer of the wrong kind leaves the question open.
+func (j *job) takeAnswer(a Answer) {
+	a, err := j.asked.fit(a)
+	if err == nil {
+		j.asked.Answer = &a
 		return
 	}
-	j.turn.postpone()
-	j.refuse(Pending, nil)
+	err = fmt.Errorf("answer of Approve about %s: %w", j.name, err)
+	switch {
+	case j.lane.parent == nil:
+		j.lane.misfit.CompareAndSwap(nil, &err)
+		j.postpone()
+	case j.out.Load():
+		j.refuse(Interrupted, err)
+	default:
+		j.refuse(ApprovalUnavailable, err)
+	}
 }
 
 // A pendingClaim is what a pending call will use.
@@ -160,13 +195,13 @@ func (j *job) describePending() *PendingCall {
 	j.precedents = append(j.precedents, j.message.precedents...)
 	j.message.precedents = nil
 
-	p := new(PendingCall)
+	p := &PendingCall{External: j.out.Load()}
 	state := pendingState{Origin: &j.lane.origin, Precedents: j.precedents}
 	if j.asked.Answer == nil {
 		p.Question, p.Reason, p.Scope = j.asked.ID, j.asked.Reason, j.asked.Scope
 	} else {
 		state.Answered = &j.asked
 	}
-	p.State, _ = json.Marshal(state) // it has only texts, numbers and booleans
+	p.State, _ = json.Marshal(state) // fit has checked the JSON in a result
 	return p
 }

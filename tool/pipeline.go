@@ -24,6 +24,9 @@ type Pipeline struct {
 
 	// Approve asks a person about a call, if the Policy returns [Ask]. It returns when there is an answer or ctx is done.
 	// The questions of a session are asked one at a time. To answer later, return [ErrPending].
+	//
+	// It also gets the calls of tools that are [Spec.External]. These wait for no other question,
+	// so Approve must then be safe for concurrent use.
 	Approve func(ctx context.Context, q Question) (Answer, error)
 
 	// Session returns the session of a message. Set it if several people share the Pipeline.
@@ -159,19 +162,30 @@ const (
 	Fail
 )
 
-// A Question asks whether a call may run.
+// A Question asks whether a call may run, or for the result of an external call.
 type Question struct {
 	Call   *Invocation
 	Reason string
 	Scope  string
 	ID     string // unique; names the question in [Resumption.Answers]
+
+	// External says that the call is handed out (see [Spec.External]), and the answer needs a Result.
+	External bool
 }
 
-// An Answer is the answer to a [Question]. The zero Answer rejects the call.
+// An Answer is the answer to a [Question]. The zero Answer rejects the call. For an external call,
+// that says that nothing was done.
+//
+// An approval is never a result, nor the reverse. Either mistake is an error that leaves the question
+// open. If Approve makes it, the question is postponed, and the error also wraps [ErrPending].
 type Answer struct {
 	Allow   bool
 	Session bool   // also allows later calls of the tool with the same scope
 	Text    string // for the model, if the call is rejected
+
+	// Result answers a question that is External. It counts as one that the tool has returned: a Code
+	// only makes it an error, and middleware, review and budget see it.
+	Result *Result `json:",omitempty"`
 }
 
 // AskWhen says when a [Pipeline] asks questions.
@@ -217,7 +231,7 @@ type Stage string
 
 const (
 	Waiting    Stage = "waiting"    // for another call or an approval; calls also wait for a permit, before it and after it
-	Asked      Stage = "asked"      // a person
+	Asked      Stage = "asked"      // a person, or an external call is about to be handed out
 	Answered   Stage = "answered"   // the question
 	Started    Stage = "started"    // the body is about to run
 	Progressed Stage = "progressed" // the body has called [Report]

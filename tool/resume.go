@@ -64,13 +64,14 @@ type Resumption struct {
 // The calls are classified again, and the policy decides again first: it can still deny a call that
 // a person has allowed. An approval counts only for the tool, the arguments and the scope of its
 // question. If these have changed, Approve gets a new question; another spelling of the same JSON
-// is no change. A rejection always counts.
+// is no change. A rejection always counts, and so does the result of an external call.
 //
 // Calls that had finished keep their results, so Review and Budget have seen them before the
 // pending ones. [Spec.Timeout] counts from Resume. Other sessions may have changed anything meanwhile.
 //
 // To give a message up, replace each pending result with an error that says that the call did not
-// run, and store the results as Take does before the model gets them.
+// run, or that it may have if it is [PendingCall.External]. Store the results as Take does before
+// the model gets them.
 //
 // Package harness/service does all this for you, also with clients that hang up and processes
 // that die.
@@ -115,6 +116,7 @@ func (l *Lane) Resume(r Resumption, done func(i int, r Result)) error {
 	for i, j := range m.jobs {
 		if r.Results[i].Code == Pending {
 			j.asked, j.resumed, j.unanswered = asked[i], true, asked[i].open()
+			j.out.Store(asked[i].External && !asked[i].rejected())
 			j.resumedQuestion = r.Results[i].Pending.Question
 			continue
 		}
@@ -164,7 +166,7 @@ func (r *Resumption) read(lane origin) (asked []askedQuestion, precedents []prec
 		precedents = append(precedents, state.Precedents...)
 		switch {
 		case p.Question != "":
-			asked[i] = askedQuestion{ID: p.Question, Reason: p.Reason, Scope: p.Scope}
+			asked[i] = askedQuestion{ID: p.Question, Reason: p.Reason, Scope: p.Scope, External: p.External}
 			open[p.Question] = &asked[i]
 		case state.Answered != nil:
 			asked[i] = *state.Answered
@@ -174,7 +176,11 @@ func (r *Resumption) read(lane origin) (asked []askedQuestion, precedents []prec
 		if open[id] == nil {
 			return nil, nil, fmt.Errorf("%w: %q", ErrNoQuestion, clip.Shorten(id, 100))
 		}
-		open[id].Answer = &answer
+		fitted, err := open[id].fit(answer)
+		if err != nil {
+			return nil, nil, err
+		}
+		open[id].Answer = &fitted
 	}
 	isPending := func(result Result) bool { return result.Code == Pending }
 	if !slices.ContainsFunc(r.Results, isPending) { // Take would disturb a resumption that still runs

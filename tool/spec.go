@@ -120,6 +120,21 @@ type Spec[In, Out any] struct {
 	// approval, for other sessions, and for the wave before the call, which can have later calls.
 	Timeout time.Duration
 
+	// External says that the work is done elsewhere: in a browser, by the user, or by a job that ends
+	// with a webhook. Such a tool has no Run. Each call is handed out to [Pipeline.Approve], as a
+	// [Question] with External, and its [Answer] has the Result. That can come later: see [ErrPending].
+	//
+	// A call is handed out when the earlier calls that it conflicts with have settled, and after
+	// the approval if the policy wants one. Later conflicting calls wait for its result, and others
+	// go on. It holds no claims and no permit while it is out, so other conversations can use the
+	// same keys meanwhile. Middleware runs when the result is there, and cannot prevent the call.
+	//
+	// If the message ends first, or Approve fails, the model reads that the call may have had an
+	// effect. That also happens if Approve postpones a call that a body has made. Without an
+	// Approve, the call is [NotRun]. The timeouts bound a wait in Approve, but a postponed question
+	// does not expire.
+	External bool
+
 	// EndsTurn says that the turn of an agent ends after a call that succeeds.
 	EndsTurn bool
 
@@ -152,6 +167,7 @@ type Tool struct {
 	timeout    time.Duration
 	runTimeout time.Duration
 	readOnly   bool
+	external   bool
 	schemas    []*jsonschema.Schema                     // that arguments must satisfy
 	shape      func() schema.Shape                      // of the arguments, for repairs
 	bind       func(json.RawMessage) (boundTool, error) // with arguments that satisfy them
@@ -179,8 +195,10 @@ func New[In, Out any](s Spec[In, Out]) (*Tool, error) {
 	switch {
 	case !validName.MatchString(s.Name):
 		return fail("providers accept names of 1 to 64 letters, digits, _ and -")
-	case s.Run == nil:
+	case s.Run == nil && !s.External:
 		return fail("Run is missing")
+	case s.External && (s.Run != nil || s.Render != nil || s.Failed != nil):
+		return fail("Run, Render and Failed are not called if the tool is External")
 	case s.Classify != nil && s.ClassifyContext != nil:
 		return fail("set Classify or ClassifyContext, not both")
 	case s.Timeout < 0:
@@ -201,7 +219,7 @@ func New[In, Out any](s Spec[In, Out]) (*Tool, error) {
 	t := &Tool{
 		Name: s.Name, Description: s.Description, Parameters: parameters,
 		EndsTurn: s.EndsTurn, MakesCalls: s.MakesCalls, readOnly: s.ReadOnly, schemas: schemas,
-		timeout: s.Timeout, runTimeout: s.RunTimeout,
+		timeout: s.Timeout, runTimeout: s.RunTimeout, external: s.External,
 	}
 	if out != reflect.TypeFor[Result]() {
 		t.Output = schema.Output(out)

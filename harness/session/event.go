@@ -36,6 +36,9 @@ type Event struct {
 	Dir      string                     `json:"dir,omitempty"`
 	Cut      *Cut                       `json:"cut,omitempty"`
 
+	// External says that Asked hands the call out: see [tool.Spec.External].
+	External bool `json:"external,omitempty"`
+
 	// Fingerprint is a hash of the tool, the directory and the tenant for which Always was answered.
 	// Without it, the answer does not hold for later agents.
 	Fingerprint string `json:"fingerprint,omitempty"`
@@ -67,7 +70,7 @@ const (
 const (
 	Called     Type = "called"     // the body of another call has made Call
 	Waiting    Type = "waiting"    // the call begins to wait for what Wait says
-	Asked      Type = "asked"      // a person is asked whether the call may run; Text is the reason
+	Asked      Type = "asked"      // a person is asked whether the call may run, or it is External; Text is the reason
 	Answered   Type = "answered"   // whether it is Allowed, or Always within a Scope; Text is for the model
 	Started    Type = "started"    // the body may run from now on
 	Progressed Type = "progressed" // Text says how far the body has got

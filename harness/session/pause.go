@@ -7,13 +7,16 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
-// A Question is an approval for which a paused turn waits.
+// A Question is an approval, or an external call, for which a paused turn waits.
 type Question struct {
 	ID     string    `json:"id"`   // to answer it; the ID of the [tool.Question]
 	At     string    `json:"at"`   // of the call, see [Event]
 	Call   tool.Call `json:"call"` // as the model wrote it
 	Reason string    `json:"reason,omitempty"`
 	Scope  string    `json:"scope,omitempty"` // what "always" would allow, see [tool.Verdict]
+
+	// External says that the answer needs a Result, see [tool.Spec.External].
+	External bool `json:"external,omitempty"`
 }
 
 // Questions returns the open questions in the model's order. There are none unless the current turn
@@ -29,12 +32,14 @@ func (v *View) Questions() []Question {
 			continue
 		}
 		p := c.Result.Pending
-		questions = append(questions, Question{ID: p.Question, At: c.At, Call: c.Call, Reason: p.Reason, Scope: p.Scope})
+		questions = append(questions, Question{
+			ID: p.Question, At: c.At, Call: c.Call, Reason: p.Reason, Scope: p.Scope, External: p.External,
+		})
 	}
 	return questions
 }
 
-// Postponed reports whether the call waits for a late approval, its own or that of an earlier call.
+// Postponed reports whether the call waits for a late answer, its own or that of an earlier call.
 // Its Result is then a placeholder that the model never sees.
 func (c *Call) Postponed() bool {
 	return c.Started.IsZero() && c.Result != nil && c.Result.Code == tool.Pending && c.Result.Pending != nil

@@ -98,6 +98,7 @@ type Call struct {
 	Committed time.Time  `json:"committed,omitzero"`
 
 	Fingerprint string `json:"fingerprint,omitempty"` // with Always, see [Event]
+	External    bool   `json:"external,omitempty"`    // it was handed out, so it may have run
 
 	// Refusal is what a person said when refusing the call: one text, which can be empty. It is nil
 	// if nobody has refused the call.
@@ -353,7 +354,7 @@ func (v *View) stage(e Event) error {
 			c.Waits = append(c.Waits, WaitSpan{Wait: *e.Wait, From: e.Time})
 		}
 	case Asked:
-		c.Asked, c.Question = e.Time, e.Text
+		c.Asked, c.Question, c.External = e.Time, e.Text, e.External
 		c.Answered = time.Time{} // of an earlier question
 	case Answered:
 		v.answered(c, e)
@@ -369,7 +370,9 @@ func (v *View) stage(e Event) error {
 
 func (v *View) answered(c *Call, e Event) {
 	c.Answered, c.Allowed = e.Time, e.Allowed
-	c.Always, c.Scope, c.Fingerprint = e.Always, e.Scope, e.Fingerprint
+	if !c.External { // its result must not hide an "always" that has come before
+		c.Always, c.Scope, c.Fingerprint = e.Always, e.Scope, e.Fingerprint
+	}
 	if !e.Allowed && v.step != nil {
 		c.Refusal = &UserMessage{Seq: e.Seq, Time: e.Time, Content: []tool.Block{{Text: e.Text}}}
 		v.step.refused = append(v.step.refused, c)
