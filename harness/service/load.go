@@ -61,7 +61,10 @@ func (s *Service) load(ctx context.Context, conversation string) (*request, erro
 		}
 	}
 	for ctx.Err() == nil {
-		r.state, r.version, err = r.read(ctx)
+		err := retry(ctx, leaseTime, func() (err error) {
+			r.state, r.version, err = r.read(ctx)
+			return err
+		})
 		if err != nil {
 			return nil, err
 		}

@@ -15,9 +15,16 @@ const (
 	leaseTime     = 15 * time.Second
 	renewInterval = leaseTime / 3 // also bounds one attempt to write
 	pollInterval  = 100 * time.Millisecond
+
+	// outageTime is how long a request tries to store its results, which nobody else has. That can
+	// outlast its lease, because the version keeps a late write from replacing a newer one.
+	outageTime = 5 * time.Minute
 )
 
-var errTaken = errors.New("another request has taken over the conversation")
+var (
+	errTaken      = errors.New("another request has taken over the conversation")
+	errUnreadable = errors.New("it cannot be read")
+)
 
 // A request is one use of a conversation. It reads the state, and if it has work to do, acquires
 // the lease, records what the calls do, and releases the lease.
@@ -31,6 +38,7 @@ type request struct {
 	outer  *request // in whose hook or body this one is made, or nil
 	grants *hooks.Grants
 
+	client   context.Context         // as the host has passed it
 	cancel   context.CancelCauseFunc // stops the calls
 	renewing sync.WaitGroup
 
@@ -61,6 +69,7 @@ const (
 // context returns the context for the work of the request. It has the deadline of ctx, but not its
 // cancel: a client that hangs up must not stop a payment halfway.
 func (r *request) context(ctx context.Context) (_ context.Context, stop func()) {
+	r.client = ctx
 	deadline, hasDeadline := ctx.Deadline()
 	ctx = context.WithoutCancel(ctx)
 	stopTimer := func() {}
@@ -138,8 +147,8 @@ func (r *request) record(ctx context.Context, e tool.Event) error {
 	}
 	entry := &r.state.Entries[e.Call.Index]
 	switch {
-	case e.Stage == tool.Started:
-		// The body runs only after this write. If another request has reported the call as not
+	case e.Stage == tool.Started, e.Stage == tool.Asked && e.Ask.External:
+		// The work begins only after this write. If another request has reported the call as not
 		// run, that has changed the version, and the write fails.
 		entry.Result = tool.Result{Code: tool.Interrupted}
 		return r.writePatiently(ctx)
@@ -161,20 +170,29 @@ func (r *request) release(ctx context.Context, results []tool.Result, workErr er
 	defer r.mu.Unlock()
 	r.phase = released
 	r.state.setResults(results)
-	if err := r.writePatiently(context.WithoutCancel(ctx)); err != nil {
+	write := func() error {
+		r.state.Unread = r.client.Err() != nil // the client can also go during an outage
+		return r.write(ctx)
+	}
+	if err := retry(context.WithoutCancel(ctx), outageTime, write); err != nil {
 		// Without workErr: ErrPending would promise questions that nobody can answer.
 		return Message{}, fmt.Errorf("calls may have run, but their results were not stored: %w", err)
 	}
 	return r.state.message(), workErr
 }
 
-// writePatiently repeats a write that the store fails, for as long as a lease lasts, or
-// until ctx is done.
+// writePatiently repeats a write that the store fails, for as long as a lease lasts.
 func (r *request) writePatiently(ctx context.Context) error {
-	giveUp := time.Now().Add(leaseTime)
+	return retry(ctx, leaseTime, func() error { return r.write(ctx) })
+}
+
+// retry repeats an attempt for as long as the store fails it, but not beyond the limit or the end of ctx.
+func retry(ctx context.Context, limit time.Duration, attempt func() error) error {
+	giveUp := time.Now().Add(limit)
 	for {
-		err := r.write(ctx)
-		if err == nil || errors.Is(err, errTaken) || ctx.Err() != nil || time.Now().After(giveUp) {
+		err := attempt()
+		isFinal := err == nil || errors.Is(err, errTaken) || errors.Is(err, errUnreadable)
+		if isFinal || ctx.Err() != nil || time.Now().After(giveUp) {
 			return err
 		}
 		time.Sleep(pollInterval)
@@ -226,7 +244,7 @@ func (r *request) read(ctx context.Context) (state, int64, error) {
 	}
 	stored, err := decode(data)
 	if err != nil {
-		return state{}, 0, fmt.Errorf("load conversation: %w", err)
+		return state{}, 0, fmt.Errorf("load conversation: %w: %w", errUnreadable, err)
 	}
 	return stored, version, nil
 }

@@ -31,12 +31,15 @@ type Message struct {
 	Results []tool.Result `json:"results"`
 }
 
-// A Question is an approval for which a message waits.
+// A Question is an approval, or an external call, for which a message waits.
 type Question struct {
 	ID     string    `json:"id"`   // for [Service.Answer]
 	Call   tool.Call `json:"call"` // as the model wrote it
 	Reason string    `json:"reason,omitempty"`
 	Scope  string    `json:"scope,omitempty"` // what "always" would allow, see [tool.Verdict]
+
+	// External says that the answer needs a Result, see [tool.Spec.External].
+	External bool `json:"external,omitempty"`
 }
 
 // New returns a Service. Create it once for the process. The options apply to every message.
@@ -91,12 +94,13 @@ func (s *Service) extend(host *tool.Pipeline) *tool.Pipeline {
 // With another error there can be results too, for example after a deadline. A message that comes
 // twice runs twice: only the host can tell a double click from a repeated wish.
 //
-// If the message before has open questions, or its process has died, Run runs nothing and the error
-// wraps [exec.ErrBusy]. The model has not read what that message did: get it from [Service.Cancel].
+// If the message before has open questions, or its process has died, or its client has hung up
+// before the results came, Run runs nothing and the error wraps [exec.ErrBusy]. The model has not
+// read what that message did: get it from [Service.Cancel].
 func (s *Service) Run(ctx context.Context, conversation string, calls []tool.Call) (Message, error) {
 	return s.serve(ctx, conversation, func(ctx context.Context, r *request) (Message, error) {
-		if !r.state.finished() {
-			return Message{}, fmt.Errorf("%w: the last message of the conversation has not ended: "+
+		if !r.state.delivered() {
+			return Message{}, fmt.Errorf("%w: nobody has the results of the conversation's last message: "+
 				"call Cancel, and give its results to the model", exec.ErrBusy)
 		}
 		r.state.begin(calls)
@@ -125,6 +129,7 @@ func (s *Service) Questions(ctx context.Context, conversation string) ([]Questio
 // If the question is not open, for example after a double click, nothing happens and the error
 // wraps [tool.ErrNoQuestion]. So only one Answer gets the results and goes on with the model. If
 // the process that worked on the message has died, Answer runs nothing and returns its results.
+// An approval for an external call, or a result for an approval, is an error that changes nothing.
 func (s *Service) Answer(ctx context.Context, conversation, question string, answer tool.Answer) (Message, error) {
 	return s.serve(ctx, conversation, func(ctx context.Context, r *request) (Message, error) {
 		if r.state.abandoned() {
@@ -151,25 +156,26 @@ func (s *Service) Answer(ctx context.Context, conversation, question string, ans
 // question is open, the error is [tool.ErrPending].
 func (s *Service) Last(ctx context.Context, conversation string) (Message, error) {
 	return s.serve(ctx, conversation, func(ctx context.Context, r *request) (Message, error) {
-		if r.state.abandoned() {
-			return s.end(ctx, r)
-		}
 		if r.state.paused() {
 			return r.state.message(), tool.ErrPending
 		}
-		return r.state.message(), nil
+		return s.deliver(ctx, r)
 	})
 }
 
 // Cancel is [Service.Last] for a user who writes a new message instead of answering. It closes the
-// open questions, and the results say that their calls did not run. It stops no running call.
+// open questions, and the results say that their calls did not run, or may have if they were handed
+// out. It stops no running call.
 func (s *Service) Cancel(ctx context.Context, conversation string) (Message, error) {
-	return s.serve(ctx, conversation, func(ctx context.Context, r *request) (Message, error) {
-		if r.state.finished() {
-			return r.state.message(), nil
-		}
-		return s.end(ctx, r)
-	})
+	return s.serve(ctx, conversation, s.deliver)
+}
+
+// deliver returns the message with its results, and ends it first if it must.
+func (s *Service) deliver(ctx context.Context, r *request) (Message, error) {
+	if r.state.delivered() {
+		return r.state.message(), nil
+	}
+	return s.end(ctx, r)
 }
 
 // end gives each call of the message its final result, and runs none.

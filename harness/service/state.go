@@ -24,6 +24,9 @@ type state struct {
 	LeasedUntil time.Time     `json:"leasedUntil,omitzero"`
 	Always      []hooks.Grant `json:"always,omitempty"`
 	Entries     []entry       `json:"entries,omitempty"` // of the last message
+
+	// Unread says that the client of the last request had gone when that ended.
+	Unread bool `json:"unread,omitempty"`
 }
 
 // An entry is a call with its result. One that is neither final nor pending has the result that
@@ -35,6 +38,8 @@ type entry struct {
 }
 
 func isPending(r tool.Result) bool { return r.Code == tool.Pending && r.Pending != nil }
+
+func isOut(r tool.Result) bool { return isPending(r) && r.Pending.External }
 
 func grantOf(t *tool.Tool, scope string) hooks.Grant {
 	return hooks.Grant{Fingerprint: hooks.Fingerprint("", t), Scope: scope}
@@ -52,6 +57,9 @@ func decode(data []byte) (state, error) {
 }
 
 func (s *state) finished() bool { return len(s.unfinished()) == 0 }
+
+// delivered reports whether a host has got the results, so that the next message may replace them.
+func (s *state) delivered() bool { return s.finished() && !s.Unread }
 
 func (s *state) paused() bool { return slices.ContainsFunc(s.results(), isPending) }
 
@@ -94,7 +102,9 @@ func (s *state) questions() (open []Question) {
 	for _, e := range s.Entries {
 		p := e.Result.Pending
 		if isPending(e.Result) && p.Question != "" {
-			open = append(open, Question{ID: p.Question, Call: e.Call, Reason: p.Reason, Scope: p.Scope})
+			open = append(open, Question{
+				ID: p.Question, Call: e.Call, Reason: p.Reason, Scope: p.Scope, External: p.External,
+			})
 		}
 	}
 	return open
@@ -113,20 +123,25 @@ func (s *state) begin(calls []tool.Call) {
 func (s *state) resume(interrupted []tool.Result) {
 	for _, i := range s.unfinished() {
 		e := &s.Entries[i]
-		if interrupted[i].Code == tool.ApprovalRejected {
+		switch {
+		case interrupted[i].Code == tool.ApprovalRejected:
 			e.Result, e.Final = interrupted[i], true
-		} else {
+		case isOut(e.Result):
+			e.Result = tool.Result{Code: tool.Interrupted}
+		default:
 			e.Result = tool.Result{Code: tool.NotRun}
 		}
 	}
 }
 
-// closeQuestions decides that the pending calls never run.
+// closeQuestions decides that the pending calls never run, or get no result.
 func (s *state) closeQuestions() {
 	for i := range s.Entries {
 		result := &s.Entries[i].Result
 		switch {
 		case !isPending(*result):
+		case isOut(*result):
+			*result = tool.Result{Code: tool.Interrupted}
 		case result.Pending.Question != "":
 			*result = tool.Result{Code: tool.ApprovalUnavailable}
 		default:

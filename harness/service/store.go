@@ -40,8 +40,8 @@ const (
 //		tenant TEXT NOT NULL, id TEXT NOT NULL, version BIGINT NOT NULL, state TEXT NOT NULL,
 //		PRIMARY KEY (tenant, id))
 //
-// Rows are never removed: delete a row when you delete its conversation. With SQLite, set a busy
-// timeout, or requests at the same time can fail with "database is locked".
+// Rows are never removed: delete a row when you delete its conversation. With SQLite, a busy
+// timeout and WAL mode spare many simultaneous requests their retries.
 func NewSQLStore(ctx context.Context, db *sql.DB) (Store, error) {
 	if db == nil {
 		return nil, errors.New("new store: it needs a database")
