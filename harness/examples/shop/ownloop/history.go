@@ -24,8 +24,7 @@ func openHistory(ctx context.Context, db *sql.DB) (history, error) {
 	return history{db}, err
 }
 
-// addCalls stores calls at the end of a history with the given length. It fails if another request
-// has added to it, so of two messages at once only one goes on.
+// addCalls stores calls at the end of a history with the given length.
 func (h history) addCalls(ctx context.Context, conversation string, length int, calls []tool.Call) error {
 	tenant, err := login.Tenant(ctx)
 	if err != nil {

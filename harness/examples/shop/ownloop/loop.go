@@ -6,14 +6,18 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
+	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/harness/service"
+	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
 
 type loop struct {
 	svc     *service.Service
 	history history
+	turns   []exec.Option // with a domain that no tool uses
 }
 
 // A reply has the open questions, or else the results of all calls of the conversation.
@@ -22,31 +26,75 @@ type reply struct {
 	Results   []string           `json:"results,omitempty"`
 }
 
+// begin waits until no other request works on the conversation. The turn then runs to its end, even
+// if the client hangs up.
+func (l loop) begin(ctx context.Context, conversation string) (_ context.Context, end func(), err error) {
+	gate, err := exec.NewGate(l.turns...)
+	if err != nil {
+		return nil, nil, err
+	}
+	lock := gate.Reserve("turn", func() plan.Call { return plan.Writes(conversation) })
+	if _, err := lock.Enter(ctx); err != nil {
+		return nil, nil, err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Minute)
+	return ctx, func() { cancel(); lock.Leave() }, nil
+}
+
 // ask takes a message of the user, who can write again instead of answering.
 func (l loop) ask(ctx context.Context, conversation, text string) (reply, error) {
+	ctx, end, err := l.begin(ctx, conversation)
+	if err != nil {
+		return reply{}, err
+	}
+	defer end()
 	earlier, err := l.svc.Cancel(ctx, conversation) // closes open questions, returns the last results
-	if err != nil {
-		return reply{}, err
-	}
-	if err := l.history.addResults(ctx, conversation, earlier); err != nil {
-		return reply{}, err
-	}
-	calls, err := l.askModel(ctx, conversation, text) // stores the calls in the history
-	if err != nil {
-		return reply{}, err
-	}
-	message, err := l.svc.Run(ctx, conversation, calls)
-	return l.goOn(ctx, conversation, message, err)
+	return l.goOn(ctx, conversation, text, earlier, err)
 }
 
-// answer takes the answer to a question. After a double click, the error is tool.ErrNoQuestion.
+// answer takes an approval or a result. After a double click, the error is tool.ErrNoQuestion.
 func (l loop) answer(ctx context.Context, conversation, question string, a tool.Answer) (reply, error) {
+	ctx, end, err := l.begin(ctx, conversation)
+	if err != nil {
+		return reply{}, err
+	}
+	defer end()
 	message, err := l.svc.Answer(ctx, conversation, question, a)
-	return l.goOn(ctx, conversation, message, err)
+	return l.goOn(ctx, conversation, "", message, err)
 }
 
-// goOn takes what the service has returned. With the results, a real loop asks the model again.
-func (l loop) goOn(ctx context.Context, conversation string, m service.Message, err error) (reply, error) {
+// goOn takes what the service has returned, and asks the model until it makes no more calls.
+func (l loop) goOn(ctx context.Context, conversation, text string, m service.Message, err error) (reply, error) {
+	for err == nil {
+		var calls []tool.Call
+		calls, err = l.askModel(ctx, conversation, text, m)
+		if err != nil || len(calls) == 0 {
+			break
+		}
+		text = ""
+		m, err = l.svc.Run(ctx, conversation, calls)
+	}
+	return l.show(ctx, conversation, err)
+}
+
+// askModel gives the model the results of m and the user's text, if any, and stores its calls.
+func (l loop) askModel(ctx context.Context, conversation, text string, m service.Message) ([]tool.Call, error) {
+	if err := l.history.addResults(ctx, conversation, m); err != nil {
+		return nil, err
+	}
+	seen, err := l.history.read(ctx, conversation)
+	if err != nil {
+		return nil, err
+	}
+	calls := standInModel(seen, text)
+	for i := range calls { // a provider's IDs can be missing, or come again in the next message
+		calls[i].ID = rand.Text()
+	}
+	return calls, l.history.addCalls(ctx, conversation, len(seen), calls)
+}
+
+// show returns the reply after the last error of the service.
+func (l loop) show(ctx context.Context, conversation string, err error) (reply, error) {
 	if errors.Is(err, tool.ErrPending) {
 		questions, err := l.svc.Questions(ctx, conversation)
 		return reply{Questions: questions}, err
@@ -54,28 +102,32 @@ func (l loop) goOn(ctx context.Context, conversation string, m service.Message, 
 	if err != nil {
 		return reply{}, err
 	}
-	if err := l.history.addResults(ctx, conversation, m); err != nil {
-		return reply{}, err
-	}
 	results, err := l.history.read(ctx, conversation)
 	return reply{Results: results}, err
 }
 
-// last is for a client that has lost its reply.
+// last is for a client that has lost its reply, or has loaded the page again.
 func (l loop) last(ctx context.Context, conversation string) (reply, error) {
+	ctx, end, err := l.begin(ctx, conversation)
+	if err != nil {
+		return reply{}, err
+	}
+	defer end()
 	message, err := l.svc.Last(ctx, conversation)
-	return l.goOn(ctx, conversation, message, err)
+	if err == nil {
+		err = l.history.addResults(ctx, conversation, message)
+	}
+	return l.show(ctx, conversation, err)
 }
 
-// askModel stands for a request to the model. It turns a text such as "refund 1, close 1" into calls.
-func (l loop) askModel(ctx context.Context, conversation, text string) (calls []tool.Call, err error) {
-	seen, err := l.history.read(ctx, conversation)
-	if err != nil {
-		return nil, err
+// standInModel turns a text such as "refund 1, close 1" into calls. Without a text, it makes none.
+func standInModel(_ []string, text string) (calls []tool.Call) {
+	if text == "" {
+		return nil
 	}
 	for part := range strings.SplitSeq(text, ",") {
 		name, id, _ := strings.Cut(strings.TrimSpace(part), " ")
-		calls = append(calls, tool.Call{ID: rand.Text(), Name: name, Arguments: fmt.Sprintf(`{"id": %s}`, id)})
+		calls = append(calls, tool.Call{Name: name, Arguments: fmt.Sprintf(`{"id": %s}`, id)})
 	}
-	return calls, l.history.addCalls(ctx, conversation, len(seen), calls)
+	return calls
 }

@@ -1,5 +1,5 @@
-// Ownloop is an HTTP service with a loop of its own around the model, and approvals that come
-// later. The README of the shop shows how to run it.
+// Ownloop is an HTTP service with a loop of its own around the model, and approvals and results
+// that come later. The README of the shop shows how to run it.
 package main
 
 import (
@@ -35,14 +35,15 @@ func main() {
 
 func run(ctx context.Context) error {
 	driver, source := "sqlite", *file+"?_pragma=busy_timeout(10000)&_pragma=journal_mode(wal)"
-	domain := exec.NewDomain()
+	domain, turns := exec.NewDomain(), exec.NewDomain()
 	if url := os.Getenv("SHOP_POSTGRES"); url != "" {
 		cluster, err := postgres.Open(ctx, url)
 		if err != nil {
 			return err
 		}
 		defer cluster.Close()
-		driver, source, domain = "pgx", url, cluster.Domain("ownloop")
+		driver, source = "pgx", url
+		domain, turns = cluster.Domain("ownloop"), cluster.Domain("ownloop-turns")
 	}
 	db, err := sql.Open(driver, source)
 	if err != nil {
@@ -68,12 +69,13 @@ func run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	l := loop{svc, history, []exec.Option{exec.In(turns), exec.Tenant(login.Tenant)}}
 
 	listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", *port))
 	if err != nil {
 		return err
 	}
 	fmt.Printf("Listening on http://%s\n", listener.Addr())
-	server := &http.Server{Handler: routes(loop{svc, history}), ReadTimeout: time.Minute}
+	server := &http.Server{Handler: routes(l), ReadTimeout: time.Minute}
 	return server.Serve(listener)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
-var errForm = errors.New("send message=refund 1, close 1, or answer=yes, always or no")
+var errForm = errors.New("send message=refund 1, close 1, or answer=yes, always or no, or result=TEXT")
 
 var answers = map[string]tool.Answer{
 	"yes":    {Allow: true},
@@ -29,6 +29,9 @@ func routes(l loop) http.Handler {
 	}))
 	mux.Handle("POST /{tenant}/{session}/{question}", handler(func(r *http.Request) (reply, error) {
 		answer, ok := answers[r.PostFormValue("answer")]
+		if r.PostForm.Has("result") {
+			answer.Result, ok = new(tool.Text(r.PostForm.Get("result"))), true
+		}
 		if !ok {
 			return reply{}, errForm
 		}

@@ -40,7 +40,15 @@ func newTools() (*tool.Set, error) {
 		}
 		tools = append(tools, t)
 	}
-	return tool.NewSet(tools...)
+	printLabel, err := tool.New(tool.Spec[order, string]{
+		Name:     "print",
+		External: true, // the user's browser prints the label
+		Classify: func(in order) (plan.Call, error) { return plan.Writes(fmt.Sprint("orders/", in.ID)), nil },
+	})
+	if err != nil {
+		return nil, err
+	}
+	return tool.NewSet(append(tools, printLabel)...)
 }
 
 func askAboutRefunds(_ context.Context, c *tool.Invocation) (tool.Verdict, error) {
