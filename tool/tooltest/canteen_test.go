@@ -109,11 +109,3 @@ func checkCanteen(t testing.TB, m mistake, example, expensive int) {
 func TestFindsAReadThatMattersOnlyForSomeAmounts(t *testing.T) {
 	assert.Equal(t, 1, timesFound(t, canteenFixture, hiddenLimit, 1))
 }
-
-func TestTheLogNamesAToolThatMayReadAnUnclaimedRecord(t *testing.T) {
-	setFlag(t, "rapid.checks", 1)
-	const none = mealCount // Nothing is expensive, so no balance is ever too low.
-	log := &logger{TB: t}
-	checkCanteen(log, hiddenLimit, 0, none)
-	assert.Contains(t, log.text, "tooltest: book can name card_a1 while buy changes it")
-}

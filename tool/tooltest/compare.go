@@ -41,6 +41,14 @@ const (
 
 // compare runs a message one by one, in the opposite order, and concurrently for some rounds.
 func (c *checker[W]) compare(t rapid.TB, calls []tool.Call, rounds int) failure {
+	f := c.compareOrders(t, calls, rounds)
+	if f.found() {
+		f.report = c.setup.describe() + f.report
+	}
+	return f
+}
+
+func (c *checker[W]) compareOrders(t rapid.TB, calls []tool.Call, rounds int) failure {
 	want := c.run(t, calls, oneByOne)
 	if len(want.unclaimed) > 0 {
 		return unclaimedFailure(calls, oneByOne, want)

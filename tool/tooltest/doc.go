@@ -47,29 +47,38 @@
 //     That finds stores that do not survive concurrent use, such as one file for all records.
 //  6. It tries random messages of 2 to 8 calls. Only this step depends on rapid's seed.
 //
+// If an example succeeds only after earlier ones, such as a sign-in, all this is repeated in worlds
+// that start after those. A report then begins with them.
+//
 // # What it can miss
+//
+// A pass is evidence, and no proof. exec.CheckClaims in your storage layer is the check that needs
+// no luck: it fails for every access that a call has not claimed.
 //
 // A mistake stays hidden if no call reaches it. If cancelling an order refunds a gift card, the
 // fresh world needs an order that was paid with one. It must also be small: the variations of an
 // argument reach some dozens of records, and 64 at most. Effects that are neither in a result nor in
 // the digest, such as a sent mail, are not compared.
 //
-// A case needs an example of its own if it takes a value that is in neither the state nor a result,
-// such as a large amount, or a list of several items that fit. So does one with three arguments
-// that must fit, if the tool gives the same error for each.
+// A case needs an example of its own if it takes a value that is in neither the state nor a result:
+// an amount that crosses a limit, a choice that only an argument's description lists, or a list of
+// several items that fit. So does one with three arguments that must fit, if the tool gives the same
+// error for each.
 //
-// A state that takes several calls to reach, such as two cancelled orders, is seldom tried. Put
-// such records into the fresh world. A special record needs an example that reads it if its name is
-// a long number or several words and looks unlike the others.
+// A state that takes several calls to reach, such as two cancelled orders, is seldom tried unless an
+// example needs it. Put such records into the fresh world. A special record needs an example that
+// reads it if its name is a long number or several words and looks unlike the others.
 //
-// The log of [Check] points at the tools that are likely to hide a mistake, but not at every one.
-// A read that changes the result only for some values can escape both the test and its log,
-// especially if the arguments do not name the record that is read, or if its id is a plain word or
-// number.
+// These can escape both the test and its log:
+//
+//   - a read that changes the result only for some values, especially if the arguments do not name
+//     the record that is read, or if its id is a plain word or number;
+//   - an insert whose new id is a plain word;
+//   - the order of a listing, if the digest sorts what the tool returns unsorted.
 //
 // Some calls give the same results in either order, and go wrong only if they overlap at the wrong
 // instant. If that instant is a few instructions long, finding it takes luck. Run the test with
-// -race too, and call exec.CheckClaims in your storage layer, which needs no luck.
+// -race too.
 //
 // A tool that claims too much passes, because it costs only time. See [World.HintWideClaims].
 package tooltest

@@ -23,13 +23,15 @@ func (c *checker[W]) explore(t rapid.TB) {
 	t.Helper()
 	examples := c.examples(t)
 	c.addProbes(c.probe(t, examples, examples))
-	c.findSequences(t, examples)
+	if len(c.setup) == 0 {
+		c.findSequences(t, examples)
+	}
 	invented := c.invent(t)
 	seeds := slices.Concat(examples, invented)
 	c.addProbes(c.probe(t, invented, seeds))
 
 	v := varier{
-		vocabulary: newVocabulary(c.probes, c.freshState, c.world.Words),
+		vocabulary: newVocabulary(c.probes, c.rawState, c.world.Words),
 		values:     c.world.Values,
 		spellings:  c.world.Spellings,
 	}
@@ -45,7 +47,7 @@ func (c *checker[W]) explore(t rapid.TB) {
 			c.fitArguments(t, tested, seeds)
 		}
 	}
-	c.probes = withoutNonsense(c.probes, c.freshState)
+	c.probes = withoutNonsense(c.probes, c.rawState)
 	sortByNovelty(c.probes)
 
 	c.source.probed = map[string][]tool.Call{}

@@ -88,7 +88,7 @@ func (c *checker[W]) hint(t rapid.TB, calls []tool.Call, classes []plan.Call) st
 		return fmt.Sprintf(dependenceHint, d.later+1, d.earlier+1, claims(d.before), claims(d.after),
 			calls[d.later].Name, calls[d.earlier].Name)
 	}
-	advice := propose(proposers, c.pairsForHint(t, calls, classes))
+	advice := propose(c.proposers(), c.pairsForHint(t, calls, classes))
 	return cmp.Or(advice, commonKeyHint)
 }
 
@@ -97,7 +97,7 @@ func (c *checker[W]) hint(t rapid.TB, calls []tool.Call, classes []plan.Call) st
 func (c *checker[W]) hintForOverlap(t rapid.TB, calls []tool.Call, classes []plan.Call) string {
 	sameChange := func(p pair) bool { return p.a.writes() && p.a.state == p.b.state }
 	pairs := filter(c.pairsForHint(t, calls, classes), sameChange)
-	advice := propose([]proposer{proposeBase, proposeSpelling}, pairs)
+	advice := propose([]proposer{proposeBase, c.proposeSpelling}, pairs)
 	return cmp.Or(advice, overlapHint)
 }
 

@@ -54,16 +54,21 @@ func (c *checker[W]) open(t rapid.TB) *instance {
 		w.close()
 		t.Fatalf("make the tools: %v", err)
 	}
+	for _, call := range c.setup {
+		w.runAlone(call)
+	}
 	return w
 }
 
 // state returns the normalized digest.
-func (w *instance) state() string {
+func (w *instance) state() string { return w.normalize.text(w.rawState()) }
+
+func (w *instance) rawState() string {
 	text, err := w.digest()
 	if err != nil {
 		w.t.Fatalf("digest a world: %v", err)
 	}
-	return w.normalize.text(text)
+	return text
 }
 
 // classify drops errors, because a call that cannot be classified is exclusive.
@@ -94,12 +99,15 @@ func (w *instance) missingClaims() []string {
 }
 
 // runAlone runs one call.
-func (w *instance) runAlone(call tool.Call) result {
+func (w *instance) runAlone(call tool.Call) result { return w.normalize.result(w.runRaw(call)) }
+
+// runRaw is runAlone without Normalize.
+func (w *instance) runRaw(call tool.Call) tool.Result {
 	r, err := w.execute(new(tool.Pipeline), call)
 	if err != nil {
 		w.t.Fatalf("run %s: %v", call.Name, err)
 	}
-	return w.normalize.result(r)
+	return r
 }
 
 // runStep runs the calls with the indexes in step concurrently, each in a message of its own.

@@ -110,6 +110,8 @@ func TestPlantedMistakes(t *testing.T) {
 	}
 	expect("keys/"+failingWrite.name, late.check, failingWrite, *slowSeeds, *slowSeeds)
 	expect("direct/"+hiddenLimit.name, canteenFixture, hiddenLimit, *seeds, *seeds)
+	expect("direct/"+hiddenCounter.name, clinicFixture, hiddenCounter, *seeds, *seeds)
+	expect("direct/right behind a sign-in", clinicFixture, mistake{}, *slowSeeds, 0)
 	expect("terse/Check", terse.check, hiddenWrite, 1, 0)
 	expect("terse/Property", terse.fuzz, hiddenWrite, 1, 1)
 	expect("right/keys", keyValue.check, mistake{}, *slowSeeds, 0)

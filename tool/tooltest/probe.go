@@ -17,6 +17,7 @@ type probe struct {
 	call    tool.Call
 	class   plan.Call
 	result  result
+	answer  string // the content of the result; unless the call writes, with the ids that Normalize removes
 	state   string
 	changes []change
 	named   []string // the words in the values of the arguments
@@ -100,13 +101,15 @@ func (pr *prober[W]) next(call tool.Call) *probe {
 		pr.before = w.classify(pr.watched...)
 	}
 	p := &probe{call: call, class: w.classify(call)[0], state: pr.freshState}
-	p.result = w.runAlone(call)
+	raw := w.runRaw(call)
+	p.result, p.answer = w.normalize.result(raw), raw.Text()
 	pr.ran = append(pr.ran, call)
 	pr.noteUnclaimed(w, pr.ran)
 	state := w.state()
 	p.changes = diff(pr.freshState, state)
 	if p.writes() {
 		p.state = state
+		p.answer = p.result.content // a new id would name nothing in the next world
 		pr.noteSuspects(p)
 	}
 	p.named = wordsOf(strings.Join(p.texts(), " "))

@@ -1,6 +1,7 @@
 package tooltest
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"path/filepath"
@@ -21,9 +22,11 @@ Proposal: give what these calls share a key, and let them claim it with plan.Wri
 type proposer func(a, b *probe) string
 
 // proposers go from the most specific cause to the most general one.
-var proposers = []proposer{
-	proposeBase, proposeSpelling, proposeTree, proposeWrite, proposeCommonKey, proposeNewKey,
-	proposeRead,
+func (c *checker[W]) proposers() []proposer {
+	return []proposer{
+		proposeBase, c.proposeSpelling, proposeTree, proposeWrite, proposeCommonKey, proposeNewKey,
+		proposeRead,
+	}
 }
 
 // propose returns the advice of the first proposer that has one for any of the pairs, or "".
@@ -65,20 +68,40 @@ func sharesKey(a, b plan.Call) bool {
 	return slices.ContainsFunc(a.Claims, func(c plan.Claim) bool { return plan.Conflict(plan.Writes(c.Key), b) })
 }
 
-func proposeSpelling(a, b *probe) string {
-	plain := func(key string) string {
-		parent, name := path.Split(path.Clean(strings.ToLower(strings.TrimSpace(key))))
-		return parent + strings.TrimLeft(name, "0")
-	}
+func (c *checker[W]) proposeSpelling(a, b *probe) string {
 	for _, x := range writesOf(a.class) {
 		for _, y := range b.class.Claims {
-			if plain(x.Key) == plain(y.Key) {
-				return fmt.Sprintf("\nThe keys %q and %q seem to name one thing.\n"+
-					"Proposal: make the key from one spelling, as the store does.", x.Key, y.Key)
+			if plainKey(x.Key) != plainKey(y.Key) {
+				continue
 			}
+			if c.allKeysShare(a, b, x.Key) {
+				return cmp.Or(proposeCommonKey(a, b), commonKeyHint)
+			}
+			return fmt.Sprintf("\nThe keys %q and %q seem to name one thing.\n"+
+				"Proposal: make the key from one spelling, as the store does.", x.Key, y.Key)
 		}
 	}
 	return ""
+}
+
+func plainKey(key string) string {
+	parent, name := path.Split(path.Clean(strings.ToLower(strings.TrimSpace(key))))
+	return parent + strings.TrimLeft(name, "0")
+}
+
+// allKeysShare reports whether the calls of a's tool with quite other keys also change what a and b
+// both change, such as a counter. The spelling of the key is then not the cause.
+func (c *checker[W]) allKeysShare(a, b *probe, key string) bool {
+	common, found := a.commonChange(b)
+	isAlike := func(claim plan.Claim) bool { return plainKey(claim.Key) == plainKey(key) }
+	others := filter(c.probes, func(p *probe) bool {
+		return p.call.Name == a.call.Name && p.writes() && !slices.ContainsFunc(p.class.Claims, isAlike)
+	})
+	isSame := func(c change) bool { // as a step of a counter is, or the next item of a list
+		return c.place() == common.place() && (c.after == common.after || c.before == "")
+	}
+	leavesAlone := func(p *probe) bool { return !slices.ContainsFunc(p.changes, isSame) }
+	return found && len(others) > 0 && !slices.ContainsFunc(others, leavesAlone)
 }
 
 func proposeTree(a, b *probe) string { return treeHint(a.call.Name, a.class, b.class) }

@@ -7,21 +7,23 @@ import (
 	"strings"
 
 	"pgregory.net/rapid"
+
+	"github.com/keywave-go/keywave/tool"
 )
 
 // fewRecords is the largest number of changed records for which the log asks for another example.
 const fewRecords = 3
 
 // logReach says how far the calls of each changing tool have got.
-func (c *checker[W]) logReach(t rapid.TB) {
+func logReach(t rapid.TB, tools []*tool.Tool, probes []*probe) {
 	t.Helper()
-	working := filter(c.probes, (*probe).works)
+	working := filter(probes, (*probe).works)
 	ids := claimedIDs(working)
-	for _, tested := range c.source.tools {
+	for _, tested := range tools {
 		own := filter(working, func(p *probe) bool { return p.call.Name == tested.Name })
 		tables := changedRecords(own, ids)
 		if len(tables) == 0 {
-			if slices.ContainsFunc(own, (*probe).claimsWrite) || c.needsEarlierCall(tested) {
+			if slices.ContainsFunc(own, (*probe).claimsWrite) {
 				t.Logf("tooltest: %s changed no record of a fresh world: "+
 					"check that the digest shows its changes, or add an example", tested.Name)
 			}
@@ -35,11 +37,36 @@ func (c *checker[W]) logReach(t rapid.TB) {
 			counts = append(counts, describeCount(count, table))
 		}
 		line := "changed " + strings.Join(counts, " and ")
-		if most <= fewRecords {
+		if most <= fewRecords && choosesRecords(own) {
 			line += ": if it treats other records differently, add an example"
 		}
 		t.Logf("tooltest: %s %s", tested.Name, line)
 	}
+}
+
+// choosesRecords reports whether another example could reach other records. It cannot if the calls
+// only insert, or set one value that they do not name, such as a setting or a counter.
+func choosesRecords(probes []*probe) bool {
+	places := map[string]bool{}
+	for _, p := range probes {
+		for _, c := range p.changes {
+			if c.before == "" {
+				continue
+			}
+			if p.namesRecordOf(c) {
+				return true
+			}
+			places[c.place()] = true
+		}
+	}
+	return len(places) > 1
+}
+
+// namesRecordOf reports whether an argument says where the change is, and not only its new value.
+func (p *probe) namesRecordOf(c change) bool {
+	around := without(wordsOf(c.record), wordsOf(c.after))
+	where := setOf(slices.Concat(wordsOf(c.path+" "+c.before), around))
+	return slices.ContainsFunc(p.named, func(word string) bool { return where[word] })
 }
 
 // An idSet has the arguments of which changing calls make keys. Those of other calls can be
@@ -60,26 +87,6 @@ func claimedIDs(probes []*probe) idSet {
 // has also accepts a name that looks like an id, but no mere number, which can be an index.
 func (ids idSet) has(name string) bool {
 	return ids[name] || strings.ContainsAny(name, digits) && !isDigits(name)
-}
-
-// logExposures names the changing tools that may read a record without claiming it.
-func (c *checker[W]) logExposures(t rapid.TB) {
-	t.Helper()
-	writers := filter(c.probes, (*probe).writes)
-	var edits []edit
-	for _, p := range distinctBy(writers, (*probe).kind) {
-		for _, change := range p.changes {
-			edits = append(edits, edit{change, p})
-		}
-	}
-	// A plain word or number among the arguments often means something else, such as an amount.
-	isSure := func(e exposure) bool { return isDistinctive(shapeOf(e.id)) }
-	sure := filter(exposures(edits, writers), isSure)
-	toolOf := func(e exposure) string { return e.exposed.call.Name }
-	for _, e := range distinctBy(sure, toolOf) {
-		t.Logf("tooltest: %s can name %s while %s changes it: if it reads that record, claim it",
-			toolOf(e), e.id, e.writer.call.Name)
-	}
 }
 
 func describeCount(count int, table string) string {

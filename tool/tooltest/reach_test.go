@@ -3,7 +3,6 @@ package tooltest_test
 import (
 	"context"
 	"errors"
-	"maps"
 	"strings"
 	"testing"
 
@@ -12,28 +11,11 @@ import (
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/internal/failing"
-	"github.com/keywave-go/keywave/tool/tooltest"
 )
 
 // reportOnRows checks tools on a key-value store whose digest is its map as JSON.
 func reportOnRows(t *testing.T, rows row, declarations []declaration, run func(row, string, arguments) (string, error), examples ...tool.Call) string {
-	var current *notes
-	tools, err := toolsOf(declarations, mistake{}, func(_ context.Context, name string, in arguments) (string, error) {
-		current.mu.Lock()
-		defer current.mu.Unlock()
-		return run(current.texts, name, in)
-	})
-	world := tooltest.World[*notes]{
-		New:      func() (*notes, error) { return &notes{texts: maps.Clone(rows)}, nil },
-		Digest:   func(n *notes) (string, error) { return string(mustJSON(n.texts)), nil },
-		Examples: examples,
-	}
-	return failing.Report(t, func(t testing.TB) {
-		tooltest.Check(t, world, func(n *notes) ([]*tool.Tool, error) {
-			current = n
-			return tools, err
-		})
-	})
+	return failing.Report(t, newStore(rows, declarations, mistake{}, run, examples...).check)
 }
 
 func TestThePartsOfAKeyAreIDs(t *testing.T) {

@@ -1,10 +1,7 @@
 package tooltest
 
 import (
-	"cmp"
 	"context"
-	"fmt"
-	"math"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -36,6 +33,9 @@ type World[W any] struct {
 	// Examples are calls that succeed in a fresh world, or after the examples before them. One for
 	// each tool is usually enough. Write them in the test, or take them from recorded responses
 	// with [tool.ParseCalls]. The first 20 different examples of each tool are used.
+	//
+	// If an example needs earlier ones, such as a sign-in, the search also runs in worlds that start
+	// after those. It does so for up to five such states, and each takes about as long again.
 	//
 	// With examples, the test also takes arguments from results and from the state. Without any,
 	// texts come only from the schemas, Words and Values, in several spellings.
@@ -73,41 +73,39 @@ type World[W any] struct {
 // claim, even if the tool ignores that error. It also fails for each tool that never succeeds,
 // because nothing is known about such a tool.
 //
-// With -v, it logs the examples that fail, how many records each tool has changed, and which
-// changing tools can name a record while another call changes it. Read that: a mistake can hide in
-// a tool that has changed few records, or that reads what it names only for some values. The log
-// tells records apart by the paths in a digest that is JSON, and otherwise by lines.
+// A pass is evidence, and no proof: the package's documentation lists what the test can miss. With
+// -v, it logs the examples that fail, and how many records each tool has changed. Read that: a
+// mistake can hide in a tool that has changed few. The log tells records apart by the paths in a
+// digest that is JSON, and otherwise by lines.
 //
 // The flags of package rapid apply: -rapid.checks sets the number of random messages, 100 by
 // default. Rapid keeps those that have failed in testdata/rapid.
 func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, error)) {
 	t.Helper()
-	c := newChecker(t, world, tools)
-	steps := []func(rapid.TB) failure{
-		c.tryUnclaimed, c.overtake, c.screenPairs, c.tryPairs, c.screenExtremes, c.trySequences, c.tryCrowds,
+	fresh := newChecker(t, world, tools, nil)
+	all := checkers[W]{fresh}
+	all.searchLast(t)
+	for _, s := range fresh.setups(t) {
+		all = append(all, newChecker(t, world, tools, s))
+		all.searchLast(t)
 	}
-	for _, step := range steps {
-		f := step(t)
-		if f.found() {
-			c.reportUntested(t)
-			t.Fatalf("%s", f.report)
-		}
-	}
-	c.logReach(t)
-	c.logExposures(t)
+	logReach(t, fresh.source.tools, all.probes())
 	if world.HintWideClaims {
-		c.hintWideClaims(t)
+		fresh.hintWideClaims(t)
 	}
+	var failed failure
 	defer func() { // rapid ends a test that has failed, and the report should follow its output.
 		t.Helper()
-		c.reportUntested(t)
-		if c.failed.found() {
-			t.Errorf("%s", c.failed.report)
+		all.reportUntested(t)
+		if failed.found() {
+			t.Errorf("%s", failed.report)
 		}
 	}()
 	rapid.Check(t, func(t *rapid.T) {
+		c := all[all.drawIndex(t)]
 		f := c.tryRandomMessage(t, c.source.messages())
 		if f.found() {
+			failed = f
 			t.Fatalf("%s, see below", f.reason)
 		}
 	})
@@ -131,107 +129,19 @@ func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, e
 // 10 seconds for each input.
 func Property[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, error)) func(*rapid.T) {
 	t.Helper()
-	c := newChecker(t, world, tools)
-	messages := c.source.forFuzzing()
+	all := checkers[W]{newChecker(t, world, tools, nil)}
+	for _, s := range all[0].setups(t) {
+		all = append(all, newChecker(t, world, tools, s))
+	}
+	var messages []*rapid.Generator[message]
+	for _, c := range all {
+		messages = append(messages, c.source.forFuzzing())
+	}
 	return func(t *rapid.T) {
-		f := c.tryRandomMessage(t, messages)
+		i := all.drawIndex(t)
+		f := all[i].tryRandomMessage(t, messages[i])
 		if f.found() {
 			t.Fatalf("%s", f.report)
-		}
-	}
-}
-
-// A checker has what a test has learned about the tools.
-type checker[W any] struct {
-	world  World[W]
-	tools  func(W) ([]*tool.Tool, error)
-	source source
-
-	freshState string
-	probes     []*probe             // of the examples and their variations
-	succeeded  map[string][]message // by tool
-	firstError map[string]string    // by tool
-
-	sequences [][]tool.Call // examples of which the last one succeeds only after the others
-	suspects  [][]tool.Call // messages in which a call has outgrown its first classification
-	unclaimed []tool.Call   // the first message in which exec.CheckClaims has failed
-
-	overlapped failure // see tryMessage
-
-	failed failure            // the last one
-	seen   map[string]failure // by message, so that rapid can reproduce a failure that needs luck
-}
-
-const (
-	defaultPairsPerTool = 40
-	maxPairs            = 1_000_000
-)
-
-// newChecker finds the calls from which a test makes its messages.
-func newChecker[W any](t rapid.TB, world World[W], tools func(W) ([]*tool.Tool, error)) *checker[W] {
-	t.Helper()
-	if world.New == nil || world.Digest == nil {
-		t.Fatal("the World needs the functions New and Digest")
-	}
-	if len(world.Words) == 0 {
-		world.Words = []string{"a", "b", "c"}
-	}
-	c := &checker[W]{
-		world:      world,
-		tools:      tools,
-		source:     source{words: world.Words, values: world.Values},
-		succeeded:  map[string][]message{},
-		firstError: map[string]string{},
-		seen:       map[string]failure{},
-	}
-	c.inspect(t)
-	if len(c.source.tools) == 0 {
-		t.Fatalf("there are no tools to test")
-	}
-	pairs := cmp.Or(world.Pairs, defaultPairsPerTool*len(c.source.tools))
-	c.world.Pairs = min(max(0, pairs), maxPairs)
-	c.explore(t)
-	return c
-}
-
-// scaled adapts an amount of work that goes with the default budget to the user's budget.
-func (c *checker[W]) scaled(amount int) int {
-	share := float64(c.world.Pairs) / float64(defaultPairsPerTool*len(c.source.tools))
-	return int(math.Ceil(share * float64(amount)))
-}
-
-// inspect notes the tools and the state of a fresh world.
-func (c *checker[W]) inspect(t rapid.TB) {
-	w := c.open(t)
-	defer w.close()
-	c.source.tools = w.tools.List()
-	c.freshState = w.state()
-}
-
-// tryRandomMessage looks for a failure. Once there is one, rapid draws ever smaller messages.
-func (c *checker[W]) tryRandomMessage(t *rapid.T, messages *rapid.Generator[message]) failure {
-	calls := messages.Draw(t, "message").calls
-	key := fmt.Sprint(calls)
-	f, ok := c.seen[key]
-	if !ok {
-		f = c.compare(t, calls, c.failed.roundsToRepeat())
-	}
-	if f.found() {
-		c.failed = f
-	}
-	if c.failed.found() { // Before that, a long run of the fuzzer would only fill the memory.
-		c.seen[key] = f
-	}
-	return f
-}
-
-func (c *checker[W]) reportUntested(t testing.TB) {
-	t.Helper()
-	for _, tested := range c.source.tools {
-		if len(c.succeeded[tested.Name]) == 0 {
-			t.Errorf("No call of %s succeeds, so nothing is known about it. "+
-				"Add a call that does to World.Examples. It failed with:\n%s",
-				tested.Name, c.firstError[tested.Name])
 		}
 	}
 }

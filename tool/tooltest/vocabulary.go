@@ -61,7 +61,7 @@ func (v *vocabulary) learn(probes []*probe) {
 	for _, p := range filter(probes, (*probe).works) {
 		named = append(named, p.named...)
 		if !p.writes() {
-			results = append(results, p.result.content)
+			results = append(results, p.answer)
 		}
 		for _, c := range p.changes {
 			_, record := recordOf(c, nil)
@@ -274,7 +274,7 @@ func wordsOfChanges(p *probe) []string {
 func wordsOfProbe(p *probe) []string {
 	words := slices.Concat(p.named, wordsOfChanges(p))
 	if !p.result.failed {
-		words = append(words, wordsOf(p.result.content)...)
+		words = append(words, wordsOf(p.answer)...)
 	}
 	words = first(200, distinct(words)) // Each pair of probes compares its words.
 	slices.Sort(words)
