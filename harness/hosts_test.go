@@ -27,19 +27,30 @@ type host interface {
 	run(ctx context.Context, calls []tool.Call) error
 	answer(ctx context.Context, question string, a tool.Answer) error
 	questions() []string
+	end() []tool.Result // closes the open questions, and returns what the model gets
+}
+
+// A tester is a *testing.T or a *rapid.T.
+type tester interface {
+	require.TestingT
+	Helper()
+	Cleanup(func())
+}
+
+// hosts has every way to postpone questions.
+var hosts = map[string]func(tester, *shop) host{
+	"Resume": func(_ tester, s *shop) host { return &resumed{shop: s} },
+	"Agent":  func(t tester, s *shop) host { return &logged{shop: s, log: openLog(t, new(records))} },
+	"Service": func(t tester, s *shop) host {
+		svc, err := service.New(s.pipeline, s.tools, new(storetest.Memory), s.options...)
+		require.NoError(t, err)
+		return served{svc}
+	},
 }
 
 // forEachHost runs a scenario through every way to postpone questions.
 func forEachHost(t *testing.T, scenario func(t *testing.T, s *shop, begin func() host)) {
-	for name, begin := range map[string]func(*testing.T, *shop) host{
-		"Resume": func(_ *testing.T, s *shop) host { return &resumed{shop: s} },
-		"Agent":  func(t *testing.T, s *shop) host { return &logged{shop: s, log: openLog(t, new(records))} },
-		"Service": func(t *testing.T, s *shop) host {
-			svc, err := service.New(s.pipeline, s.tools, new(storetest.Memory), s.options...)
-			require.NoError(t, err)
-			return served{svc}
-		},
-	} {
+	for name, begin := range hosts {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newShop(t)
@@ -84,6 +95,20 @@ func (c *resumed) questions() (ids []string) {
 	return ids
 }
 
+// end gives the message up as the doc of Resume says.
+func (c *resumed) end() []tool.Result {
+	for i, r := range c.Results {
+		switch {
+		case r.Code != tool.Pending:
+		case r.Pending.External:
+			c.Results[i] = tool.Result{Code: tool.Interrupted}
+		default:
+			c.Results[i] = tool.Result{Code: tool.NotRun}
+		}
+	}
+	return c.Results
+}
+
 type logged struct {
 	*shop
 	log    *session.Log
@@ -116,6 +141,16 @@ func (c *logged) questions() (ids []string) {
 	return ids
 }
 
+func (c *logged) end() (results []tool.Result) {
+	c.agent(north).Cancel(errStop)
+	c.log.View(func(v *session.View) {
+		for _, call := range v.Turns[len(v.Turns)-1].Steps[0].Calls {
+			results = append(results, *call.Result)
+		}
+	})
+	return results
+}
+
 type served struct{ *service.Service }
 
 func (c served) run(ctx context.Context, calls []tool.Call) error {
@@ -134,6 +169,11 @@ func (c served) questions() (ids []string) {
 		ids = append(ids, q.ID)
 	}
 	return ids
+}
+
+func (c served) end() []tool.Result {
+	m, _ := c.Cancel(north, "chat")
+	return m.Results
 }
 
 var north, south = inTenant("north"), inTenant("south")

@@ -2,18 +2,22 @@ package harness_test
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"strings"
 	"sync"
-	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
 
-// In a shop, a refund needs a look-up and an approval. Closing an order needs neither.
+// In a shop, a refund needs a look-up and an approval. Closing an order needs neither. The
+// tools print and ship are external and have a look-up, and ship needs an approval. A call about
+// order 0 is exclusive.
 type shop struct {
 	tools    *tool.Set
 	pipeline *tool.Pipeline
@@ -22,51 +26,89 @@ type shop struct {
 	// These run in each look-up and each decision about a refund, unless they are nil.
 	inLookup, inPolicy func(context.Context) error
 
-	mu  sync.Mutex
-	ran []string
+	moved  int    // a look-up adds it to the number of the order
+	denied string // the policy denies this tool
+
+	mu    sync.Mutex
+	ran   []string // or was handed out
+	asked map[string]tool.Question
+}
+
+type shopOrder struct {
+	ID   int    `json:"id"`
+	Note string `json:"note"`
+}
+
+// labelOf is the reverse of shopCalls.
+func labelOf(c *tool.Invocation) string {
+	var in shopOrder
+	_ = json.Unmarshal(c.Arguments, &in) // they fit the schema
+	return fmt.Sprint(c.Call.Name, " ", in.ID)
+}
+
+func (s *shop) record(ctx context.Context, c *tool.Invocation) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.ran = append(s.ran, userOf(ctx).tenant+": "+labelOf(c))
+}
+
+// approve postpones each question, unless the user is there to be asked.
+func (s *shop) approve(ctx context.Context, q tool.Question) (tool.Answer, error) {
+	s.mu.Lock()
+	s.asked[q.ID] = q
+	s.mu.Unlock()
+	if q.External {
+		s.record(ctx, q.Call)
+	}
+	if ask := userOf(ctx).ask; ask != nil {
+		return ask(ctx, q)
+	}
+	return tool.Answer{}, tool.ErrPending
 }
 
 func inTenant(tenant string) context.Context {
 	return context.WithValue(context.Background(), userKey{}, user{tenant: tenant})
 }
 
-func newShop(t *testing.T) *shop {
-	type order struct {
-		ID   int    `json:"id"`
-		Note string `json:"note"`
+func newShop(t require.TestingT) *shop {
+	type spec = tool.Spec[shopOrder, string]
+	s := &shop{asked: map[string]tool.Question{}}
+	claims := func(in shopOrder) (plan.Call, error) {
+		if in.ID == 0 {
+			return plan.Call{}, nil
+		}
+		return plan.Writes(fmt.Sprint("orders/", in.ID)), nil
 	}
-	s := new(shop)
-	claims := func(in order) (plan.Call, error) { return plan.Writes(fmt.Sprint("orders/", in.ID)), nil }
-	lookUp := func(ctx context.Context, in order) (plan.Call, error) {
+	lookUp := func(ctx context.Context, in shopOrder) (plan.Call, error) {
+		in.ID += s.moved
 		class, _ := claims(in)
 		if s.inLookup == nil {
 			return class, nil
 		}
 		return class, s.inLookup(ctx)
 	}
-	body := func(ctx context.Context, in order) (string, error) {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		name := tool.InvocationOf(ctx).Call.Name
-		s.ran = append(s.ran, fmt.Sprint(userOf(ctx).tenant, ": ", name, " ", in.ID))
+	body := func(ctx context.Context, _ shopOrder) (string, error) {
+		s.record(ctx, tool.InvocationOf(ctx))
 		return "ok", nil
 	}
 	s.tools = newSet(t,
-		newTool(t, tool.Spec[order, string]{Name: "refund", ClassifyContext: lookUp, Run: body, Timeout: time.Minute}),
-		newTool(t, tool.Spec[order, string]{Name: "close", Classify: claims, Run: body}))
+		newTool(t, spec{Name: "refund", ClassifyContext: lookUp, Run: body, Timeout: time.Minute}),
+		newTool(t, spec{Name: "print", ClassifyContext: lookUp, External: true, Timeout: time.Minute}),
+		newTool(t, spec{Name: "ship", ClassifyContext: lookUp, External: true, RunTimeout: time.Minute}),
+		newTool(t, spec{Name: "close", Classify: claims, Run: body}))
 	s.pipeline = &tool.Pipeline{
 		Policy: func(ctx context.Context, c *tool.Invocation) (tool.Verdict, error) {
 			switch {
-			case c.Call.Name != "refund":
+			case c.Call.Name == s.denied:
+				return tool.Verdict{Action: tool.Deny}, nil
+			case c.Call.Name != "refund" && c.Call.Name != "ship":
 				return tool.Verdict{Action: tool.Allow}, nil
 			case s.inPolicy != nil:
 				return tool.Verdict{Action: tool.Ask}, s.inPolicy(ctx)
 			}
 			return tool.Verdict{Action: tool.Ask}, nil
 		},
-		Approve: func(context.Context, tool.Question) (tool.Answer, error) {
-			return tool.Answer{}, tool.ErrPending
-		},
+		Approve: s.approve,
 	}
 	s.options = []exec.Option{
 		exec.In(exec.NewDomain()),
