@@ -26,6 +26,8 @@ var (
 	yes    = tool.Answer{Allow: true}
 	always = tool.Answer{Allow: true, Session: true}
 
+	printed = tool.Answer{Result: new(tool.Text("printed"))}
+
 	errOutage = errors.New("connection reset")
 )
 
@@ -53,7 +55,30 @@ func (l *link) CompareAndSwap(ctx context.Context, tenant, id string, version in
 	return swapped, err
 }
 
-// In a shop, "refund N" needs an approval and "close N" does not. Both take N seconds.
+// An outage is a store that fails all reads and writes between two times.
+type outage struct {
+	service.Store
+	from, until time.Time
+}
+
+func (o outage) isOn() bool { return !time.Now().Before(o.from) && time.Now().Before(o.until) }
+
+func (o outage) Load(ctx context.Context, tenant, id string) ([]byte, int64, error) {
+	if o.isOn() {
+		return nil, 0, errOutage
+	}
+	return o.Store.Load(ctx, tenant, id)
+}
+
+func (o outage) CompareAndSwap(ctx context.Context, tenant, id string, version int64, state []byte) (bool, error) {
+	if o.isOn() {
+		return false, errOutage
+	}
+	return o.Store.CompareAndSwap(ctx, tenant, id, version, state)
+}
+
+// In a shop, "refund N" needs an approval and "close N" does not. Both take N seconds. "print N" is
+// external.
 type shop struct {
 	t        require.TestingT
 	store    *storetest.Memory
@@ -70,11 +95,26 @@ type order struct {
 
 func newShop(t require.TestingT) *shop {
 	s := &shop{t: t, store: new(storetest.Memory), tools: new(tool.Set)}
-	s.pipeline = &tool.Pipeline{Policy: askAboutRefunds}
+	s.pipeline = &tool.Pipeline{Policy: askAboutRefunds, Approve: s.postpone}
 	for _, name := range []string{"refund", "close"} {
 		s.define(name, "")
 	}
+	external, err := tool.New(tool.Spec[order, string]{Name: "print", External: true, Classify: writesOrder})
+	require.NoError(t, err)
+	require.NoError(t, s.tools.Swap(nil, external))
 	return s
+}
+
+func writesOrder(in order) (plan.Call, error) { return plan.Writes(fmt.Sprint("orders/", in.ID)), nil }
+
+// postpone counts it as an effect that a call is handed out.
+func (s *shop) postpone(_ context.Context, q tool.Question) (tool.Answer, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if q.External {
+		s.ran = append(s.ran, q.Call.Call.ID)
+	}
+	return tool.Answer{}, tool.ErrPending
 }
 
 func askAboutRefunds(_ context.Context, c *tool.Invocation) (tool.Verdict, error) {
@@ -87,7 +127,7 @@ func askAboutRefunds(_ context.Context, c *tool.Invocation) (tool.Verdict, error
 func (s *shop) define(name, description string) {
 	made, err := tool.New(tool.Spec[order, string]{
 		Name: name, Description: description,
-		Classify: func(in order) (plan.Call, error) { return plan.Writes(fmt.Sprint("orders/", in.ID)), nil },
+		Classify: writesOrder,
 		Run: func(ctx context.Context, in order) (string, error) {
 			effect := fmt.Sprint(name, " ", in.ID)
 			s.mu.Lock()

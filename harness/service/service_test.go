@@ -70,6 +70,43 @@ func TestS2AClientThatHangsUpLosesNoResult(t *testing.T) {
 	})
 }
 
+func TestS2RunReplacesNoResultsThatNobodyHasReceived(t *testing.T) {
+	type method func(*service.Service, context.Context, string) (service.Message, error)
+	for _, receive := range []method{(*service.Service).Cancel, (*service.Service).Last} {
+		inShop(t, func(t *testing.T, s *shop) {
+			ctx, hangUp := context.WithCancel(t.Context())
+			time.AfterFunc(time.Second, hangUp)
+			_, _ = s.process().Run(ctx, "chat", calls("close 2"))
+			_, err := s.process().Run(t.Context(), "chat", calls("close 1"))
+			require.ErrorIs(t, err, exec.ErrBusy)
+
+			m, err := receive(s.process(), t.Context(), "chat")
+			require.NoError(t, err)
+			assert.Equal(t, []string{"close 2"}, outcomes(m))
+			_, err = s.process().Run(t.Context(), "chat", calls("close 1"))
+			require.NoError(t, err)
+			assert.Equal(t, []string{"close 2", "close 1"}, s.effects())
+		})
+	}
+}
+
+func TestCallsWithoutIDsOrWithRepeatedOnesRun(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		s.pipeline.Approve = nil // that postpones too
+		for _, id := range []string{"", "", "call_0", "call_0"} {
+			message := calls("print 1, close 1, close 2")
+			for i := range message {
+				message[i].ID = id
+			}
+			_, err := s.process().Run(t.Context(), "chat", message)
+			require.ErrorIs(t, err, tool.ErrPending)
+			m, err := s.process().Answer(t.Context(), "chat", s.questions()[0], printed)
+			require.NoError(t, err)
+			assert.Equal(t, []string{"printed", "close 1", "close 2"}, outcomes(m))
+		}
+	})
+}
+
 func TestADeadlineStopsTheCallsAndKeepsOtherQuestions(t *testing.T) {
 	inShop(t, func(t *testing.T, s *shop) {
 		open := s.pause("refund 5, refund 6")
@@ -86,7 +123,7 @@ func TestADeadlineStopsTheCallsAndKeepsOtherQuestions(t *testing.T) {
 // A process that reaches the store no more is dead to all others, although its calls go on.
 func TestS3TheResultsAfterADeathAreTrue(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		call := rapid.StringMatching(`(refund|close) [1-3]0?`)
+		call := rapid.StringMatching(`(refund|close|print) [1-3]0?`)
 		message := rapid.SliceOfNDistinct(call, 1, 5, rapid.ID).Draw(t, "message")
 		lastWrite := rapid.IntRange(0, 16).Draw(t, "last write")
 		replies := rapid.Bool().Draw(t, "its reply arrives")
@@ -105,7 +142,11 @@ func TestS3TheResultsAfterADeathAreTrue(t *testing.T) {
 					if len(open) == 0 {
 						return
 					}
-					_, err = dying.Answer(t.Context(), "chat", open[0].ID, yes)
+					answer := yes
+					if open[0].External {
+						answer = tool.Answer{Result: new(tool.Text(open[0].Call.ID))}
+					}
+					_, err = dying.Answer(t.Context(), "chat", open[0].ID, answer)
 				}
 			})
 			time.Sleep(time.Duration(rapid.IntRange(1, 100).Draw(t, "seconds until the next request")) * time.Second)
@@ -219,6 +260,32 @@ func TestABriefOutageOfTheStoreLosesNothing(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestAReadIsRepeatedAsLongAsAWrite(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		svc := s.processOn(outage{s.store, time.Now(), time.Now().Add(20 * time.Second)})
+		_, err := svc.Run(t.Context(), "chat", calls("close 1"))
+		require.ErrorIs(t, err, errOutage)
+		_, err = svc.Run(t.Context(), "chat", calls("close 2"))
+		require.NoError(t, err)
+		assert.Equal(t, []string{"close 2"}, s.effects())
+	})
+}
+
+func TestALiveProcessKeepsItsResultsThroughAnOutageOfMinutes(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		open := s.pause("refund 2, refund 3, print 4")
+		svc := s.processOn(outage{s.store, time.Now().Add(time.Second), time.Now().Add(4 * time.Minute)})
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		_, err := svc.Answer(ctx, "chat", open[0], yes)
+		require.ErrorIs(t, err, tool.ErrPending)
+		require.Equal(t, open[1:], s.questions())
+		m, err := svc.Cancel(t.Context(), "chat")
+		require.NoError(t, err)
+		assert.Equal(t, []string{"refund 2", "APPROVAL_UNAVAILABLE", "INTERRUPTED"}, outcomes(m))
+	})
 }
 
 func TestADeadlineEndsTheWaitForAStoreThatFails(t *testing.T) {
