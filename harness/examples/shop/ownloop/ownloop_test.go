@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"crypto/rand"
+	"database/sql"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -18,6 +19,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/harness/service"
+	"github.com/keywave-go/keywave/tool"
 )
 
 const providerVariable = "OWNLOOP_TEST_PROVIDER"
@@ -151,21 +155,68 @@ func (d *deployment) ask(message string) string {
 	return "chat/" + out.Questions[0].ID
 }
 
+// atOnce sends the forms at the same time to different replicas, and returns the statuses.
+func (d *deployment) atOnce(path string, forms ...string) []int {
+	statuses := make([]int, len(forms))
+	var clicks sync.WaitGroup
+	for i, form := range forms {
+		clicks.Go(func() { statuses[i], _ = send(d.t.Context(), d.url(i, path), form) })
+	}
+	clicks.Wait()
+	return statuses
+}
+
 func TestDoubleClicksPayOnce(t *testing.T) {
 	forEachDatabase(t, func(t *testing.T, d *deployment) {
 		want := map[string]int{}
 		for order := range 20 {
-			question := d.ask(fmt.Sprint("refund ", order))
-			statuses := make([]int, 4)
-			var clicks sync.WaitGroup
-			for i := range statuses {
-				clicks.Go(func() { statuses[i], _ = send(t.Context(), d.url(i, question), "answer=yes") })
+			first, form := "refund", "answer=yes"
+			if order%2 == 0 {
+				want[fmt.Sprint("refund ", order)] = 1
+			} else {
+				first, form = "print", "result=printed"
 			}
-			clicks.Wait()
+			question := d.ask(fmt.Sprint(first, " ", order, ", close ", order))
+			statuses := d.atOnce(question, form, form, form, form)
 			assert.ElementsMatch(t, []int{200, 404, 404, 404}, statuses)
-			want[fmt.Sprint("refund ", order)] = 1
+			want[fmt.Sprint("close ", order)] = 1
 		}
 		assert.Equal(t, want, d.done())
+	})
+}
+
+func TestMessagesAtOnceAllGetTheirResults(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, d *deployment) {
+		for range 10 {
+			statuses := d.atOnce("chat", "message=print 1, close 1", "message=close 2")
+			require.Equal(t, []int{200, 200}, statuses)
+		}
+		_, out := send(t.Context(), d.url(0, "chat"), "message=close 3")
+		require.Len(t, out.Results, 31)
+		history := strings.Join(out.Results, "\n")
+		assert.Equal(t, 10, strings.Count(history, "may have had an effect"))
+		assert.Equal(t, 10, strings.Count(history, "close was not run"))
+		assert.Equal(t, 10, strings.Count(history, "close 2 in"))
+		assert.Equal(t, map[string]int{"close 2": 10, "close 3": 1}, d.done())
+	})
+}
+
+func TestACallStaysOutThroughAKillAndAReload(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, d *deployment) {
+		question := d.ask("print 1, close 1")
+		d.replicas[0].kill()
+		d.replicas[0] = d.start()
+		_, out := send(t.Context(), d.url(0, "chat"), "")
+		require.Len(t, out.Questions, 1)
+		assert.Equal(t, question, "chat/"+out.Questions[0].ID)
+		assert.True(t, out.Questions[0].External)
+		status, _ := send(t.Context(), d.url(0, question), "answer=yes")
+		assert.NotEqual(t, http.StatusOK, status)
+		assert.Empty(t, d.done())
+
+		send(t.Context(), d.url(1, question), "result=printed")
+		_, out = send(t.Context(), d.url(0, "chat"), "")
+		assert.Equal(t, reply{Results: []string{"printed", "close 1 in " + d.tenant + ": done"}}, out)
 	})
 }
 
@@ -189,7 +240,7 @@ func TestAClientThatHangsUpLosesNoResult(t *testing.T) {
 
 func TestAConversationGoesOnAfterAKill(t *testing.T) {
 	forEachDatabase(t, func(t *testing.T, d *deployment) {
-		question := d.ask("close 1, refund 99, close 99")
+		question := d.ask("close 1, refund 99, close 99, print 2, print 99")
 		go func() {
 			<-d.slowBegun
 			d.replicas[0].kill()
@@ -200,17 +251,40 @@ func TestAConversationGoesOnAfterAKill(t *testing.T) {
 
 		// The client repeats its answer, which waits for the lease.
 		_, out := send(t.Context(), restarted.url+"/"+d.tenant+"/"+question, "answer=always")
-		require.Len(t, out.Results, 3)
+		require.Len(t, out.Results, 5)
 		assert.Contains(t, out.Results[0], "done")
 		assert.Contains(t, out.Results[1], "was interrupted while it ran")
 		assert.Contains(t, out.Results[2], "was not run")
+		assert.Contains(t, out.Results[3], "may have had an effect", "it was handed out")
+		assert.Contains(t, out.Results[4], "was not run")
 		assert.Equal(t, 1, d.done()["refund 99"])
 		assert.Zero(t, d.done()["close 99"])
 
 		_, out = send(t.Context(), restarted.url+"/"+d.tenant+"/chat", "message=refund 3")
-		require.Len(t, out.Results, 4, "always holds")
-		assert.Equal(t, "refund 3 in "+d.tenant+": done", out.Results[3])
+		require.Len(t, out.Results, 6, "always holds")
+		assert.Equal(t, "refund 3 in "+d.tenant+": done", out.Results[5])
 	})
+}
+
+// Without a busy timeout, SQLite fails a read while another connection writes.
+func TestSQLiteWorksWithAPlainFileName(t *testing.T) {
+	db, err := sql.Open("sqlite", filepath.Join(t.TempDir(), "plain.db"))
+	require.NoError(t, err)
+	defer db.Close()
+	store, err := service.NewSQLStore(t.Context(), db)
+	require.NoError(t, err)
+	svc, err := service.New(new(tool.Pipeline), new(tool.Set), store)
+	require.NoError(t, err)
+	var users sync.WaitGroup
+	for user := range 10 {
+		users.Go(func() {
+			for range 3 {
+				_, err := svc.Run(t.Context(), fmt.Sprint(user), []tool.Call{{Name: "get"}})
+				assert.NoError(t, err)
+			}
+		})
+	}
+	users.Wait()
 }
 
 func TestTenantsWithEqualIDsDoNotMix(t *testing.T) {
