@@ -1,33 +1,34 @@
 package bench_test
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
-	"io"
 	"log"
 	"time"
 
 	"github.com/keywave-go/keywave/bench"
+	"github.com/keywave-go/keywave/bench/transcript"
 	"github.com/keywave-go/keywave/plan"
-	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/rules"
-	"github.com/keywave-go/keywave/tool/text"
 )
 
-// How would my own messages do? The file has responses of a provider, one after the other, and the
-// rules say what each tool uses.
+// How would my own messages do, with my own times or my own admission? The file has responses of a
+// provider, and the rules say what each tool uses. For a log of requests, use [bench.ReplayWith],
+// which counts a repeated message once.
 func ExampleCompare() {
 	declared, err := rules.ReadFile("testdata/rules.json")
 	check(err)
-	data, err := text.ReadFile("testdata/responses.jsonl", 1<<30)
+	saved, err := transcript.Read("testdata/responses.jsonl")
 	check(err)
+	if saved.Unread > 0 {
+		log.Fatal(saved.Problems)
+	}
 
 	var messages [][]bench.TimedCall
 	reported := map[string]bool{}
-	for _, calls := range parseResponses(data) {
+	for _, m := range saved.Messages {
 		var message []bench.TimedCall
-		for _, call := range calls {
+		for _, call := range m.Calls {
 			classify := declared.Classify(call.Name, rules.Recorded("/"))
 			class, err := classify(json.RawMessage(call.Arguments))
 			if err != nil && !reported[call.Name] {
@@ -38,9 +39,6 @@ func ExampleCompare() {
 			message = append(message, bench.TimedCall{Class: class, Takes: time.Second})
 		}
 		messages = append(messages, message)
-	}
-	if len(messages) == 0 {
-		log.Fatal("the file has no tool calls")
 	}
 
 	row := func(name string, admission func() plan.Admission) {
@@ -57,28 +55,6 @@ func ExampleCompare() {
 	// rolling pool   6s 1.00
 	// waves          4s 0.67
 	// keyed          4s 0.67
-}
-
-// parseResponses returns the calls of each response that has any.
-func parseResponses(data []byte) (messages [][]tool.Call) {
-	decoder := json.NewDecoder(bytes.NewReader(data))
-	for n := 1; ; n++ {
-		var response json.RawMessage
-		err := decoder.Decode(&response)
-		if err == io.EOF {
-			return messages
-		}
-		if err != nil {
-			log.Fatalf("value %d is not JSON: %v", n, err)
-		}
-		calls, err := tool.ParseCalls(response)
-		if err != nil {
-			log.Fatalf("value %d must be one response or message: %v", n, err)
-		}
-		if len(calls) > 0 {
-			messages = append(messages, calls)
-		}
-	}
 }
 
 func check(err error) {

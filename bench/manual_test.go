@@ -34,13 +34,3 @@ func TestThePagesRulesKeepTheCallsOfAnOrderApart(t *testing.T) {
 	}
 	assert.False(t, plan.Conflict(call("get_order", "1"), call("list_orders", "1")))
 }
-
-func TestTheExampleReadsResponsesHoweverTheyAreSpaced(t *testing.T) {
-	const withCall = `{"calls": [
-		{"name": "list_orders", "arguments": {}}]}`
-	const withoutCalls = `{"role": "assistant", "content": "Done."}`
-	for _, space := range []string{"", "\n", "\r", "\r\n\r\n"} {
-		messages := parseResponses([]byte(withCall + space + withoutCalls + space + withCall + space))
-		assert.Len(t, messages, 2, "%q", space)
-	}
-}

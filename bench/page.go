@@ -14,6 +14,7 @@ import (
 )
 
 // Summary returns sentences about what the report has found, the most important one first.
+// With EquallyLong, the last item is a table of several lines.
 func (r *Report) Summary() []string {
 	var all []string
 	say := func(format string, args ...any) { all = append(all, fmt.Sprintf(format, args...)) }
@@ -31,6 +32,9 @@ func (r *Report) Summary() []string {
 	if r.Programs > 0 {
 		say("%s of Codex made %s.", count(r.Programs, "program"), count(r.ProgramCalls, "call"))
 	}
+	if r.EquallyLong {
+		return append(all, r.untimedSummary()...)
+	}
 	w := r.Waits
 	if w.Messages == 0 {
 		return all
@@ -46,10 +50,18 @@ func (r *Report) Summary() []string {
 		say("That is no gain that you would notice.")
 	}
 	if len(r.unknown) > 0 {
-		say("These tools count as running alone, because no rule fits them: %s. "+
-			"keywave may be faster if you say what they use, with --rules FILE.", r.unknownTools())
+		all = append(all, r.askForRules())
+	}
+	if r.untimed.Messages > 0 {
+		say("This leaves out %s of a provider with several calls and no times. Replay those files by themselves.",
+			count(r.untimed.Messages, "message"))
 	}
 	return all
+}
+
+func (r *Report) askForRules() string {
+	return fmt.Sprintf("These tools count as running alone, because no rule fits them: %s. "+
+		"keywave may be faster if you say what they use, with --rules FILE.", r.unknownTools())
 }
 
 // unknownTools lists the tools without a rule, and those whose rule does not fit, with the reason.
@@ -79,6 +91,8 @@ func (r *Report) headline() string {
 		return fmt.Sprintf("Each of %s has a single call, so there is nothing to run at the same time.", count(r.Messages, "message"))
 	case overlaps > 0:
 		return fmt.Sprintf("Conflicting calls overlapped in %s. %s", count(overlaps, "message"), scope)
+	case r.NoStart == r.Several && r.EquallyLong:
+		return fmt.Sprintf("Found %s with tool calls, %d of them with several.", count(r.Messages, "message"), r.Several)
 	case r.NoStart == r.Several:
 		return "The logs do not say when calls started, so they cannot show whether conflicting calls overlapped."
 	case r.Judged == 0:
@@ -130,10 +144,13 @@ var page = template.Must(template.New("").Parse(source))
 // script and loads nothing.
 func (r *Report) Page() ([]byte, error) {
 	const most = 10
-	summary := r.Summary()
+	summary, table := r.Summary(), ""
+	if r.EquallyLong {
+		summary, table = summary[:len(summary)-1], summary[len(summary)-1]
+	}
 	var b bytes.Buffer
 	err := page.Execute(&b, map[string]any{
-		"Head": timeline.Head, "Headline": summary[0], "Summary": summary[1:], "Unread": r.Unread,
+		"Head": timeline.Head, "Headline": summary[0], "Summary": summary[1:], "Table": table, "Unread": r.Unread,
 		"Overlaps": r.Overlaps[:min(most, len(r.Overlaps))], "Faster": r.Faster[:min(most, len(r.Faster))],
 	})
 	return b.Bytes(), err

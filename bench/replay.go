@@ -3,6 +3,7 @@ package bench
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"hash/maphash"
 	"iter"
@@ -35,12 +36,20 @@ type Report struct {
 
 	Waits Waits `json:"waits"`
 
+	// EquallyLong says that Waits is about a provider's messages, which have no times. Each call
+	// counts as one second, and Recorded is 0. If other messages have times, Waits is about those.
+	EquallyLong bool `json:"equallyLong,omitempty"`
+
+	// NoRule has the sorted names of the tools that count as running alone because they have no rule.
+	NoRule []string `json:"noRule,omitempty"`
+
 	// Faster are messages whose results keyed would have had clearly earlier.
 	Faster []Finding `json:"faster"`
 
 	// Unread says which logs could not be read completely. Replay leaves it to its caller.
 	Unread []string `json:"unread,omitempty"`
 
+	untimed Waits  // of a provider's messages
 	unknown []Call // a call of each of the first tools that count in Waits without a fitting rule
 }
 
@@ -51,6 +60,10 @@ type Waits struct {
 	Recorded time.Duration `json:"recorded"`
 	Rolling  time.Duration `json:"rolling"`
 	Keyed    time.Duration `json:"keyed"`
+
+	// These are set only with [Report.EquallyLong].
+	Serial time.Duration `json:"serial,omitempty"` // one by one
+	Waves  time.Duration `json:"waves,omitempty"`
 }
 
 // A Finding is messages in which the same has happened to calls of the same tools.
@@ -107,7 +120,8 @@ func ReplaySeq(messages iter.Seq[*transcript.Message], limit, keep int) *Report 
 // "cancel_order" also fits mcp__shop__cancel_order, shop_cancel_order and shop-cancel_order. A
 // pattern such as "cancel_*" fits only the first of these, because the others do not show where the
 // server's name ends. A rule with a tool's whole name replaces what is known about the tool. The
-// rule "*" fits only tools about which nothing else is known.
+// rule "*" fits only tools about which nothing else is known. In a provider's messages, only the
+// first of these three forms counts, and no tool is known by its name except shells.
 //
 // If a log does not say when calls started, the calls that only read are taken to have started
 // together. So the gain comes out too low if the agent ran those one by one.
@@ -126,6 +140,9 @@ func ReplayWith(messages iter.Seq[*transcript.Message], limit, keep int, declare
 		if seen[id] = true; len(seen) == remembered {
 			seen, older = map[uint64]bool{}, seen
 		}
+	}
+	if r.Waits.Messages == 0 && r.untimed.Messages > 0 {
+		r.Waits, r.EquallyLong = r.untimed, true
 	}
 	slices.SortStableFunc(r.Overlaps, func(a, b Finding) int { return b.Count() - a.Count() })
 	slices.SortStableFunc(r.Faster, func(a, b Finding) int { return cmp.Compare(b.Saved, a.Saved) })
@@ -153,6 +170,9 @@ func (r *Report) add(m *transcript.Message, calls []Call, limit, keep int) {
 		}
 	}
 	recorded := measure(m, calls)
+	if m.Agent == ofProvider {
+		r.addUntimed(calls, limit)
+	}
 	if len(calls) == 1 {
 		if recorded != nil {
 			r.Waits.Single += calls[0].takes
@@ -160,6 +180,7 @@ func (r *Report) add(m *transcript.Message, calls []Call, limit, keep int) {
 		return
 	}
 	r.Several++
+	r.noteWithoutRule(calls, keep)
 	if recorded != nil {
 		rolling, keyed := simulate(plan.NewRolling(), calls, limit), simulate(plan.NewKeyed(), calls, limit)
 		for i := range calls {
@@ -190,6 +211,16 @@ func (r *Report) add(m *transcript.Message, calls []Call, limit, keep int) {
 
 // namedUnknown is how many unknown tools a summary names.
 const namedUnknown = 5
+
+func (r *Report) noteWithoutRule(calls []Call, keep int) {
+	for _, c := range calls {
+		i, noted := slices.BinarySearch(r.NoRule, c.Name)
+		hasRoom := keep <= 0 || len(r.NoRule) < keep
+		if errors.Is(c.unfit, errNoRule) && !noted && hasRoom {
+			r.NoRule = slices.Insert(r.NoRule, i, c.Name)
+		}
+	}
+}
 
 // noteUnknown remembers the tools whose calls run alone only because no rule fits them. It keeps
 // one more than the summary names, to know that there are others.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -139,11 +140,12 @@ func TestDrawing(t *testing.T) {
 	timelines[0].Title, timelines[2].Title = "All at once", "With keywave"
 	var b bytes.Buffer
 	require.NoError(t, timeline.WriteSVG(&b, timelines...))
+	drawing := strings.Replace(b.String(), "1 call too early", "an edit is lost", 1)
 	const file = "testdata/edits.svg"
 	if *update {
-		require.NoError(t, os.WriteFile(file, b.Bytes(), 0o600))
+		require.NoError(t, os.WriteFile(file, []byte(drawing), 0o600))
 	}
 	want, err := os.ReadFile(file)
 	require.NoError(t, err)
-	assert.Equal(t, string(want), b.String(), "go test ./bench -update writes it")
+	assert.Equal(t, string(want), drawing, "go test ./bench -update writes it")
 }

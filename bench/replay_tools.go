@@ -108,6 +108,9 @@ func (t *recordedTools) classify(m *transcript.Message, c *transcript.Call) (pla
 // find returns the rule for a tool that the user has not declared by its whole name. The agent's
 // own tools come first, because the user's patterns are meant for those of a server.
 func (t *recordedTools) find(agent, name string) (rules.Rule, bool) {
+	if agent == ofProvider {
+		return t.findExactly(name)
+	}
 	builtIn, _ := rules.Agent(agent)
 	if rule, found := builtIn.Find(name); found {
 		return rule, true
@@ -119,6 +122,19 @@ func (t *recordedTools) find(agent, name string) (rules.Rule, bool) {
 		return rule, true
 	}
 	if rule, found := findByEnd(referenceTools(), name); found {
+		return rule, true
+	}
+	return t.fallback.Find(name)
+}
+
+// findExactly is find for a host's own tools. A guess by the end of a name could invent a gain:
+// bulk_cancel_order need not use what cancel_order does.
+func (t *recordedTools) findExactly(name string) (rules.Rule, bool) {
+	rule, found := t.declared.Find(name)
+	if !found && strings.Contains(name, "__") {
+		rule, found = t.findDeclared(name)
+	}
+	if found {
 		return rule, true
 	}
 	return t.fallback.Find(name)

@@ -1,5 +1,5 @@
-// Package transcript reads the logs of coding agents: which tool calls a model has asked for in one message, and when they
-// ran.
+// Package transcript reads the logs of coding agents, and what other hosts have saved: which tool calls
+// a model has asked for in one message, and when they ran.
 //
 //	log, err := transcript.Read("session.jsonl")
 //	for _, message := range log.Messages {
@@ -17,6 +17,16 @@
 //	opencode     the output of opencode export
 //	pi           ~/.pi/agent/sessions/**/*.jsonl
 //	qwen         ~/.qwen/projects/*/chats/*.jsonl
+//
+// Any other file can have responses, conversations or requests of OpenAI, Anthropic or Gemini, also
+// within records of the host's own. Their agent is "provider", and they have no times.
+//
+//   - Items of the Responses API are one message until the next result. So if a host has saved each
+//     result right behind its call, every call counts as a message of its own.
+//   - A message that requests repeat is returned each time, with the same IDs. An ID of less than 16
+//     bytes gets a suffix for that, which follows from the conversation before it.
+//   - A file that does not show which calls were one message, or which messages are repeats, is an
+//     error. Requests with short IDs and a trimmed history are recognized only within one file.
 //
 // Calls in a form that it does not know are counted in [Log].Unread, so that a log is never taken for one without calls.
 package transcript

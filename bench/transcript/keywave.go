@@ -65,10 +65,12 @@ func viewOfRecords(file string) (*session.View, error) {
 	}
 	defer os.Remove(clean.Name())
 	defer clean.Close()
-	_, err = records(file, func(_ int, data []byte) {
-		var line bytes.Buffer
-		if e := new(record); decode(data, e) && e.Seq > 0 && json.Compact(&line, data) == nil {
-			fmt.Fprintln(clean, &line)
+	_, err = records(file, func(_ int, value []byte) {
+		for _, data := range elements(value) {
+			var line bytes.Buffer
+			if e := new(record); decode(data, e) && e.Seq > 0 && json.Compact(&line, data) == nil {
+				fmt.Fprintln(clean, &line)
+			}
 		}
 	})
 	if err != nil {

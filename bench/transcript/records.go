@@ -84,7 +84,7 @@ type splitter struct {
 	inDocument bool   // the last of them ends where a value must follow
 }
 
-// records calls each for the records in a file, and returns what it had to skip.
+// records calls each for the records in a file, of which a document can be an array. It returns what it had to skip.
 func records(file string, each func(line int, record []byte)) (damage, error) {
 	f, err := os.Open(file)
 	if err != nil {
@@ -144,15 +144,13 @@ func (s *splitter) add(n int, raw buffer) {
 	}
 }
 
-// document passes on a document, or the records in an array.
-func (s *splitter) document(data json.RawMessage) {
+// elements returns the elements of an array, and any other value by itself.
+func elements(value []byte) []json.RawMessage {
 	var all []json.RawMessage
-	if data[0] != '[' || json.Unmarshal(data, &all) != nil {
-		all = append(all, data)
+	if value[0] != '[' || json.Unmarshal(value, &all) != nil {
+		return []json.RawMessage{value}
 	}
-	for _, record := range all {
-		s.each(0, record)
-	}
+	return all
 }
 
 // flush reads the held lines as documents. Where that fails, it goes on in the next line.
@@ -176,7 +174,7 @@ func (s *splitter) flush() {
 			failures = max(failures, 1)
 		default:
 			if d := json.NewDecoder(bytes.NewReader(rest)); d.Decode(&document) == nil {
-				s.document(document)
+				s.each(0, document)
 				size = int(d.InputOffset())
 			} else {
 				failures++

@@ -52,9 +52,16 @@ type Call struct {
 // several lines that follow each other count as one.
 func Read(file string) (*Log, error) {
 	r := &reader{file: file, messages: map[string]*Message{}, calls: map[string]*Call{}}
-	damaged, err := records(file, func(line int, record []byte) {
-		if r.line = line; !r.isKeywave {
-			r.read(record)
+	s := &saved{file: file}
+	damaged, err := records(file, func(line int, value []byte) {
+		r.line = line
+		for _, record := range elements(value) {
+			if !r.isKeywave {
+				r.read(record)
+			}
+		}
+		if !r.isOfAgent() {
+			s.read(line, value)
 		}
 	})
 	if err != nil {
@@ -63,12 +70,18 @@ func Read(file string) (*Log, error) {
 	if r.isKeywave {
 		return readKeywave(file, damaged)
 	}
+	if !r.isOfAgent() {
+		log, err := s.log(damaged)
+		if err != nil || len(log.Messages) > 0 || s.found && s.unread > 0 {
+			return log, err
+		}
+	}
 	if n := r.log.Unread; n > 0 {
 		r.log.Problems = []string{fmt.Sprint("records in an unknown form that can have calls: ", n)}
 	}
 	r.log.skipped(damaged)
 	if r.known == 0 && r.log.Unread == 0 {
-		return nil, fmt.Errorf("%s: %w", file, ErrUnknown)
+		return nil, fmt.Errorf("%s: %w, and no provider's message in it has calls", file, ErrUnknown)
 	}
 	return &r.log, nil
 }
@@ -85,6 +98,7 @@ type reader struct {
 	messages  map[string]*Message // by the id that the agent gives them
 	calls     map[string]*Call    // the last one with each id
 	isKeywave bool                // package session must read the file
+	hasUUIDs  bool                // of Claude Code and its kin
 	records   int                 // how many have been read
 
 	// These belong to the record that is read.
@@ -94,6 +108,8 @@ type reader struct {
 	found bool // it has a call or a result
 	round int  // see nextRound
 }
+
+func (r *reader) isOfAgent() bool { return r.isKeywave || r.hasUUIDs || len(r.log.Messages) > 0 }
 
 // A record is a line of a log, or a part of a document. Letter case does not count in the names of its members.
 type record struct {
@@ -159,6 +175,7 @@ func (r *reader) dispatch(e *record) {
 	case e.Item != nil:
 		r.codexExec(e)
 	case e.Message != nil:
+		r.hasUUIDs = r.hasUUIDs || e.UUID != ""
 		r.chat(e)
 	case e.Data != nil:
 		r.event(e)

@@ -26,7 +26,7 @@ type commandLine struct {
 	Status statusCommand `cmd:"" help:"List the calls that run or wait on this machine."`
 	Log    logCommand    `cmd:"" help:"Show the log of an agent."`
 	Tools  toolsCommand  `cmd:"" help:"List the file tools."`
-	Replay replayCommand `cmd:"" help:"Show what went wrong in recorded sessions of agents, and what could be faster."`
+	Replay replayCommand `cmd:"" help:"Compare recorded sessions or saved conversations with the rolling pool, and show what went wrong."`
 }
 
 const about = `Run an LLM's tool calls in parallel, and get the results of running them one by one.

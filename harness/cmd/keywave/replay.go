@@ -15,7 +15,7 @@ import (
 )
 
 type replayCommand struct {
-	Paths []string `arg:"" name:"path" help:"Log of Claude Code, Codex, Copilot, Cursor, Gemini, OpenCode, Pi, Qwen Code or keywave, or a directory with logs."`
+	Paths []string `arg:"" name:"path" help:"Log of Claude Code, Codex, Copilot, Cursor, Gemini, OpenCode, Pi, Qwen Code or keywave; saved responses, conversations or requests of OpenAI, Anthropic or Gemini; or a directory with such files."`
 	HTML  string   `name:"html" placeholder:"FILE" help:"Write an HTML page with the messages that went wrong or could be faster."`
 	Rules string   `placeholder:"FILE" help:"Rules that say what your other tools read and write, as for keywave mcp."`
 	Limit limit    `default:"8" help:"How many calls of a message run at the same time in the comparison."`
