@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
@@ -91,6 +92,18 @@ func (s businessSet) timed(classify func(businessCall) plan.Call) [][]bench.Time
 	return messages
 }
 
+// spread is timed with the durations of the random messages, from 1 ms to 1 s.
+func (s businessSet) spread(classify func(businessCall) plan.Call) [][]bench.TimedCall {
+	random := rand.New(rand.NewPCG(1, 1))
+	messages := s.timed(classify)
+	for _, calls := range messages {
+		for i := range calls {
+			calls[i].Takes = usual.duration(random)
+		}
+	}
+	return messages
+}
+
 // reversed counts the messages in which the reverse order changes anything, and those of them in
 // which it changes the final state or which calls succeed.
 func (s businessSet) reversed() (changed, serious int) {
@@ -157,6 +170,8 @@ func printBusiness(out io.Writer) {
 		if name == "retail" {
 			wrong := compare(usual.limit, set.timed(businessCall.named))
 			row("", "", "wrong", wrong, set.missed(businessCall.named))
+			row("", "the same, 1 ms to 1 s", "simple", compare(usual.limit, set.spread(businessCall.simple)), missedSimple)
+			row("", "", "exact", compare(usual.limit, set.spread(businessCall.exact)), 0)
 		}
 		row("", "all "+thousands(len(set)+singles), "simple", withSingleCalls(simple, singles), missedSimple)
 		row("", "", "exact", withSingleCalls(exact, singles), 0)

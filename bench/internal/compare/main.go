@@ -53,7 +53,7 @@ func main() {
 	printTables(os.Stdout)
 	check(os.WriteFile("comparison.svg", chart(), 0o644))
 	fmt.Println("\nIn the last table, a cell has the time, rolling pool = 1, and how many messages were slower.")
-	fmt.Println("The calls of business tools all take equally long, and their claims are model-labelled.")
+	fmt.Println("The calls of business tools take equally long unless a row says otherwise, and their claims are model-labelled.")
 	fmt.Println("The chart is in bench/comparison.svg.")
 }
 
@@ -143,11 +143,14 @@ func (w workload) compare() []bench.Comparison {
 			if random.Float64() < w.writes {
 				class.Claims[0].Access = plan.Write
 			}
-			takes := time.Duration(1000*math.Pow(w.spread, random.Float64())) * time.Microsecond
-			messages[i] = append(messages[i], bench.TimedCall{Class: class, Takes: takes})
+			messages[i] = append(messages[i], bench.TimedCall{Class: class, Takes: w.duration(random)})
 		}
 	}
 	return compare(w.limit, messages)
+}
+
+func (w workload) duration(random *rand.Rand) time.Duration {
+	return time.Duration(1000*math.Pow(w.spread, random.Float64())) * time.Microsecond
 }
 
 // compare returns a comparison for each of the admissions.
