@@ -36,6 +36,9 @@
 //	resumed    1.2                   saved before anything runs; the placeholders are gone
 //	answered   1.2.3                 and on as above
 //
+// An external call goes the same way. Its asked is saved before the call is handed out, and has
+// "external".
+//
 // Releases without late approvals cannot read a log in which a step was resumed.
 //
 // # The format
