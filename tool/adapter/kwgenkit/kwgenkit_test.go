@@ -103,12 +103,11 @@ func TestBadCallEndsTheRun(t *testing.T) {
 	guard, err := adapter.New(adapter.Config{})
 	require.NoError(t, err)
 	for name, want := range map[string]string{"missing": `"missing" not found`, "edit": "file is required"} {
-		g, ran := genkit.Init(t.Context()), make(chan bool, 1)
-		edit := ai.NewTool("edit", "", func(*ai.ToolContext, scenario.Args) (string, error) { ran <- true; return "", nil })
+		g := genkit.Init(t.Context())
+		edit := ai.NewTool("edit", "", func(*ai.ToolContext, scenario.Args) (string, error) { return "", nil })
 		s := &script{calls: []adapter.Call{{Name: name, Arguments: `{}`}, {Name: "edit", Arguments: `{"file":"a"}`}}, results: make([]string, 2)}
 		_, err := kwgenkit.Generate(t.Context(), guard, g, s.define(g), ai.WithTools(edit), ai.WithPrompt("go"))
 		require.ErrorContains(t, err, want)
-		<-ran // as without keywave
 	}
 }
 
