@@ -40,12 +40,17 @@ func (s *site) useNewServer() *atomic.Int64 {
 			questions := sdk.InputRequestMap{"roots": new(sdk.ListRootsParams)}
 			return &sdk.CallToolResult{InputRequests: questions}, nil
 		})
+	s.useOverHTTP(server)
+	return calls
+}
+
+// useOverHTTP replaces the servers by this one, which is named web.
+func (s *site) useOverHTTP(server *sdk.Server) {
 	get := func(*http.Request) *sdk.Server { return server }
 	handler := sdk.NewStreamableHTTPHandler(get, &sdk.StreamableHTTPOptions{Stateless: true})
 	web := httptest.NewServer(handler)
 	s.t.Cleanup(web.Close)
 	s.config.Servers = []mcp.Server{{Name: "web", URL: web.URL}}
-	return calls
 }
 
 func TestEachRevisionGetsResultsThatItCanRead(t *testing.T) {
@@ -70,6 +75,30 @@ func TestEachRevisionGetsResultsThatItCanRead(t *testing.T) {
 	result := c.receive()
 	assert.Contains(t, result, `"structuredContent":[1,2]`)
 	assert.Contains(t, result, `"resultType":"complete"`)
+}
+
+// Before 2026-07-28, each member of properties must be an object. The official TypeScript client
+// rejects the whole list because of one that is not.
+func TestAnOlderClientGetsNoBooleanSchema(t *testing.T) {
+	booleans := json.RawMessage(`{"type":"object","properties":{"any":true,"never":false}}`)
+	server := sdk.NewServer(&sdk.Implementation{Name: "web"}, nil)
+	server.AddTool(&sdk.Tool{Name: "store", InputSchema: booleans, OutputSchema: booleans}, nil)
+	s := newSite(t)
+	s.useOverHTTP(server)
+	c := s.raw()
+
+	c.send(`{"jsonrpc":"2.0","id":1,"method":"tools/list"}`)
+	type schema struct{ Properties json.RawMessage }
+	var list struct {
+		Result struct {
+			Tools []struct{ InputSchema, OutputSchema schema }
+		}
+	}
+	require.NoError(t, json.Unmarshal([]byte(c.receive()), &list))
+	require.Len(t, list.Result.Tools, 1)
+	const want = `{"any":{},"never":{"not":{}}}`
+	assert.JSONEq(t, want, string(list.Result.Tools[0].InputSchema.Properties))
+	assert.JSONEq(t, want, string(list.Result.Tools[0].OutputSchema.Properties))
 }
 
 // TestRootsReachTheServers has the client that must fall back, because of an older server.
