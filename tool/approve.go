@@ -57,8 +57,12 @@ func (j *job) awaitAnswers(ctx context.Context) (ok bool, err error) {
 	if !ok || !j.lacksResult() {
 		return ok, err
 	}
-	// The lane would ask the policy again only after the work was done.
-	ask, refusal := j.judge(ctx)
+	// The answer can have taken long, and the lane would check again only after the work was done.
+	var ask *Question
+	refusal := j.outgrown(ctx)
+	if refusal == nil {
+		ask, refusal = j.judge(ctx)
+	}
 	switch {
 	case refusal != nil:
 		j.refused.Store(refusal)
@@ -118,7 +122,7 @@ func (j *job) ask(ctx context.Context) (ok bool, err error) {
 		outer.turn.record(scope{j.call.Tool, q.Scope}, a)
 	}
 	if !a.Allow {
-		j.refuse(ApprovalRejected, a.Text)
+		j.refused.Store(new(j.asked.rejection(j.name)))
 		return false, nil
 	}
 	if a.Session {

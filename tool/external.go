@@ -1,12 +1,15 @@
 package tool
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool/internal/canonical"
 )
 
@@ -16,10 +19,10 @@ import (
 // Once the call is out, the work may be done. Nothing that decides whether a call may run is asked
 // again, and no result says that nothing was done.
 
-// lacksResult reports whether the call is an external one whose body has nothing to return yet.
+// lacksResult reports whether the call is an external one whose result is still to be taken.
 func (j *job) lacksResult() bool {
 	isExternal := j.out.Load() || j.call.Tool != nil && j.call.Tool.external
-	return isExternal && j.external == nil
+	return isExternal && !j.hasResult
 }
 
 // handOut gets the result of an external call. Without one, it notes why. An error comes from the
@@ -32,7 +35,7 @@ func (j *job) handOut(ctx context.Context) (ok bool, err error) {
 			return false, err
 		}
 	}
-	if j.refused.Load() != nil || !j.asked.External || j.asked.Answer == nil {
+	if !j.asked.External || j.asked.Answer == nil {
 		return false, nil
 	}
 	q, a := j.lastQuestion(), *j.asked.Answer
@@ -41,10 +44,10 @@ func (j *job) handOut(ctx context.Context) (ok bool, err error) {
 	}
 	if a.Result == nil {
 		j.out.Store(false)
-		j.refuse(ApprovalRejected, a.Text)
+		j.refused.Store(new(j.asked.rejection(j.name)))
 		return false, nil
 	}
-	j.external = a.Result
+	j.hasResult = true
 	return true, nil
 }
 
@@ -74,7 +77,7 @@ func (j *job) askForResult(ctx context.Context) error {
 	defer stop()
 	a, err := safely(func() (Answer, error) { return approve(ctx, *q) })
 	switch {
-	case ctx.Err() != nil:
+	case ctx.Err() != nil && (err != nil || a.Result == nil):
 		j.refuse(cancelCode(context.Cause(ctx)), context.Cause(ctx))
 	case errors.Is(err, ErrPending):
 		j.postpone()
@@ -84,6 +87,18 @@ func (j *job) askForResult(ctx context.Context) error {
 		j.takeAnswer(a)
 	}
 	return nil
+}
+
+// resumeExternal restores a call that was out when its message paused.
+func (j *job) resumeExternal() {
+	if !j.asked.External || j.asked.rejected() {
+		return
+	}
+	j.out.Store(true)
+	j.call.Class = j.asked.class
+	if j.asked.Answer != nil {
+		j.received.Store(j.asked.Answer.Result)
+	}
 }
 
 func cancelCode(cause error) Code {
@@ -110,15 +125,52 @@ func (q askedQuestion) fit(a Answer) (Answer, error) {
 	return Answer{Allow: true, Result: new(*a.Result)}, nil
 }
 
+// rejection returns the result of a call whose answer was no.
+func (q askedQuestion) rejection(name string) Result {
+	if !q.External {
+		return ended(ApprovalRejected, name, q.Answer.Text)
+	}
+	r := ended(NotRun, name, cmp.Or(q.Answer.Text, "it was rejected"))
+	r.Code = ApprovalRejected
+	return r
+}
+
+// outgrown returns a result if the call needs other claims than those that have decided its order.
+func (j *job) outgrown(ctx context.Context) *Result {
+	if lookup := j.call.dueLookup(true); lookup != nil {
+		lookup(ctx)
+	}
+	planned := j.call.Class
+	now, err := j.call.classify()
+	isNew := func(c plan.Claim) bool { return !planned.Covers(c) }
+	switch {
+	case err != nil && j.call.bound.lookup != nil:
+		return new(ended(NotRun, j.name, err))
+	case !planned.Exclusive() && (now.Exclusive() || slices.ContainsFunc(now.Claims, isNew)):
+		return new(ended(Denied, j.name, fmt.Errorf("%w; call it again", exec.ErrChanged)))
+	}
+	return nil
+}
+
 // refusalWhileOut is [job.decide] for a call that was handed out.
 func (j *job) refusalWhileOut() *Result {
 	switch {
 	case j.asked.open():
 		return new(ended(Pending, j.name, nil))
-	case j.call.invalid():
-		return new(ended(Withheld, j.name, "its tool is gone or has changed"))
+	case j.call.invalid(): // its tool is gone or has changed, and Settled takes the result
+		return new(j.call.refusal(j.lane.tools))
 	}
 	return nil
+}
+
+// keepResult returns the outcome of the body if a result has come, although the lane has not run the
+// call. A deadline or an outage can prevent that, but the work is done all the same.
+func (j *job) keepResult(ctx context.Context, o exec.Outcome) exec.Outcome {
+	_, notRun := errors.AsType[*exec.NotRunError](o.Err)
+	if !notRun || j.received.Load() == nil {
+		return o
+	}
+	return j.runHandler(context.WithoutCancel(ctx))
 }
 
 // failureWhileOut returns what a call that was handed out gets in place of a failure.

@@ -48,9 +48,10 @@ type job struct {
 
 	resumedQuestion string // the ID of the question that was open before the resumption
 
-	cleared  bool        // an external call needs no approval, or has it
-	out      atomic.Bool // it was handed out, also before a resumption, and not rejected
-	external *Result     // what has come back
+	cleared   bool                   // an external call needs no approval, or has it
+	out       atomic.Bool            // it was handed out, also before a resumption, and not rejected
+	received  atomic.Pointer[Result] // what has come back
+	hasResult bool                   // and the observer has seen it
 
 	innerQuestions openQuestions
 	behindPause    *cause // the call because of whose sub-agent this one is skipped
@@ -79,9 +80,6 @@ func (j *job) Arguments() []byte { return j.call.Arguments }
 // Lookup implements the optional method of [exec.Job]. The lane calls it before it classifies a call
 // that has not started, so this is where the call gets its tool.
 func (j *job) Lookup(outdated bool) func(context.Context) {
-	if j.keepsClass() {
-		return nil
-	}
 	keepsTool := j.started || j.call.bound.run != nil && lookupTool(j.lane.tools, j.call.Call.Name) == j.call.Tool
 	if !keepsTool {
 		c := *j.call
@@ -92,15 +90,15 @@ func (j *job) Lookup(outdated bool) func(context.Context) {
 		}
 		j.call = &c
 	}
+	if j.out.Load() {
+		return nil
+	}
 	return j.call.dueLookup(outdated)
 }
 
-// keepsClass reports whether the work of the call is done, so that other claims must not refuse it.
-func (j *job) keepsClass() bool { return j.started && j.out.Load() }
-
 // Classify implements [exec.Job].
 func (j *job) Classify() plan.Call {
-	if j.keepsClass() {
+	if j.out.Load() { // it uses what it was handed out with
 		return j.call.Class
 	}
 	class, err := j.call.classify()
@@ -125,15 +123,8 @@ func (j *job) Starting() {
 }
 
 // Run implements [exec.Job].
-func (j *job) Run(ctx context.Context) (o exec.Outcome) {
+func (j *job) Run(ctx context.Context) exec.Outcome {
 	defer j.start.Done()
-	defer func() {
-		if v := recover(); v != nil {
-			r := ended(Panicked, j.name, v)
-			r.Meta, _ = json.Marshal(map[string]string{"stack": string(debug.Stack())})
-			o = exec.Outcome{Value: r}
-		}
-	}()
 	if j.late != nil { // from here on, the body can see its deadline in ctx
 		j.deadline.Stop()
 		limited, stop := j.withDeadline(ctx, j.call.Deadline, j.late)
@@ -146,9 +137,20 @@ func (j *job) Run(ctx context.Context) (o exec.Outcome) {
 	}
 	ctx, stop := j.withRunTimeout(ctx)
 	defer stop()
+	return j.runHandler(starts.With(ctx, j.start))
+}
+
+// runHandler runs the middleware and the body.
+func (j *job) runHandler(ctx context.Context) (o exec.Outcome) {
+	defer func() {
+		if v := recover(); v != nil {
+			r := ended(Panicked, j.name, v)
+			r.Meta, _ = json.Marshal(map[string]string{"stack": string(debug.Stack())})
+			o = exec.Outcome{Value: r}
+		}
+	}()
 	j.ran.Store(j.out.Load()) // whatever middleware says
 	ctx = context.WithValue(ctx, jobKey{}, j)
-	ctx = starts.With(ctx, j.start)
 	r, err := j.lane.pipeline.handler()(ctx, j.call)
 	return j.outcome(ctx, r, err)
 }
@@ -159,6 +161,9 @@ func body(ctx context.Context, c *Invocation) (Result, error) {
 	if j == nil {
 		return Result{}, notRunError{errors.New("middleware must derive the context that it passes on from its own")}
 	}
+	if r := j.received.Load(); r != nil {
+		return withoutCode(*r), nil
+	}
 	if ctx.Err() != nil {
 		return Result{}, notRunError{context.Cause(ctx)}
 	}
@@ -168,22 +173,23 @@ func body(ctx context.Context, c *Invocation) (Result, error) {
 	token, _ := exec.FencingToken(ctx)
 	j.token.Store(token)
 	j.ran.Store(true)
-	r, err := j.runTool(ctx)
-	ofProgram := r.Code == ProgramFailed && j.call.Tool.MakesCalls && j.external == nil
-	if r.Code != "" && !ofProgram { // the other codes are for hosts
-		if len(r.Content) == 0 {
-			r.Content = Text("failed with " + string(r.Code)).Content
-		}
-		r.Code, r.IsError = "", true
+	r, err := j.call.bound.run(ctx)
+	if r.Code == ProgramFailed && j.call.Tool.MakesCalls {
+		return r, err
 	}
-	return r, err
+	return withoutCode(r), err
 }
 
-func (j *job) runTool(ctx context.Context) (Result, error) {
-	if j.external != nil {
-		return *j.external, nil
+// withoutCode turns the code in a tool's own result into an error, because codes are for hosts.
+func withoutCode(r Result) Result {
+	if r.Code == "" {
+		return r
 	}
-	return j.call.bound.run(ctx)
+	if len(r.Content) == 0 {
+		r.Content = Text("failed with " + string(r.Code)).Content
+	}
+	r.Code, r.IsError = "", true
+	return r
 }
 
 // A notRunError says why the body was not run, although middleware has called it.
@@ -256,6 +262,7 @@ func (j *job) Settled(ctx context.Context, o exec.Outcome) error {
 	if j.deadline != nil {
 		j.deadline.Stop()
 	}
+	o = j.keepResult(ctx, o)
 	j.reporting <- struct{}{}
 	if o.Err == nil {
 		j.result, j.reviewable = o.Value.(Result), true

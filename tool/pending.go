@@ -49,6 +49,9 @@ type pendingState struct {
 	// Origin is nil in what the first release with late approvals has stored.
 	Origin *origin `json:"origin,omitempty"`
 
+	// Class is that with which the call was handed out. Later calls must wait for what it uses there.
+	Class plan.Call `json:"class,omitzero"`
+
 	// Each precedent of the message is in the state of one pending call.
 	Precedents []precedent `json:"precedents,omitempty"`
 }
@@ -61,6 +64,8 @@ type askedQuestion struct {
 	Answer *Answer `json:"answer,omitempty"` // nil: it is open
 
 	External bool `json:"external,omitempty"`
+
+	class plan.Call // see pendingState.Class
 }
 
 // lastQuestion returns the question that j.asked stands for.
@@ -135,6 +140,7 @@ func (j *job) takeAnswer(a Answer) {
 	a, err := j.asked.fit(a)
 	if err == nil {
 		j.asked.Answer = &a
+		j.received.Store(a.Result)
 		return
 	}
 	err = fmt.Errorf("answer of Approve about %s: %w", j.name, err)
@@ -197,11 +203,14 @@ func (j *job) describePending() *PendingCall {
 
 	p := &PendingCall{External: j.out.Load()}
 	state := pendingState{Origin: &j.lane.origin, Precedents: j.precedents}
+	if p.External {
+		state.Class = j.call.Class
+	}
 	if j.asked.Answer == nil {
 		p.Question, p.Reason, p.Scope = j.asked.ID, j.asked.Reason, j.asked.Scope
 	} else {
 		state.Answered = &j.asked
 	}
-	p.State, _ = json.Marshal(state) // fit has checked the JSON in a result
+	p.State, _ = json.Marshal(state) // it has only texts, numbers and booleans
 	return p
 }

@@ -116,7 +116,7 @@ func (l *Lane) Resume(r Resumption, done func(i int, r Result)) error {
 	for i, j := range m.jobs {
 		if r.Results[i].Code == Pending {
 			j.asked, j.resumed, j.unanswered = asked[i], true, asked[i].open()
-			j.out.Store(asked[i].External && !asked[i].rejected())
+			j.resumeExternal()
 			j.resumedQuestion = r.Results[i].Pending.Question
 			continue
 		}
@@ -166,7 +166,7 @@ func (r *Resumption) read(lane origin) (asked []askedQuestion, precedents []prec
 		precedents = append(precedents, state.Precedents...)
 		switch {
 		case p.Question != "":
-			asked[i] = askedQuestion{ID: p.Question, Reason: p.Reason, Scope: p.Scope, External: p.External}
+			asked[i] = askedQuestion{ID: p.Question, Reason: p.Reason, Scope: p.Scope, External: p.External, class: state.Class}
 			open[p.Question] = &asked[i]
 		case state.Answered != nil:
 			asked[i] = *state.Answered
@@ -215,7 +215,7 @@ func (r *Resumption) interrupted(asked []askedQuestion) []Result {
 		q, name := asked[i], r.Calls[i].Name
 		switch {
 		case q.rejected():
-			results[i] = ended(ApprovalRejected, name, q.Answer.Text)
+			results[i] = q.rejection(name)
 		case result.Code == Pending:
 			results[i] = ended(Interrupted, name, nil)
 		}

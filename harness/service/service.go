@@ -73,7 +73,10 @@ func (s *Service) extend(host *tool.Pipeline) *tool.Pipeline {
 		return host.Observe(ctx, e)
 	}
 	if host.Approve == nil {
-		p.Approve = func(context.Context, tool.Question) (tool.Answer, error) {
+		p.Approve = func(_ context.Context, q tool.Question) (tool.Answer, error) {
+			if q.External && q.Call.Parent != nil { // ErrPending would mean that somebody may have got it
+				return tool.Answer{Text: "its result would come too late for a tool or a program; call it directly"}, nil
+			}
 			return tool.Answer{}, tool.ErrPending
 		}
 	}

@@ -1,0 +1,54 @@
+package service_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/tool"
+)
+
+// The store takes the lease, and fails from the write that records the start of print.
+func TestAResultFromOutsideOutlivesAnOutage(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		open, start := s.pause("print 1"), time.Now()
+		svc := s.processOn(&link{Store: s.store, fault: func(write int) (bool, bool) {
+			return write == 1 || time.Since(start) > 30*time.Second, true
+		}})
+		m, err := svc.Answer(t.Context(), "chat", open[0], printed)
+		assert.ErrorContains(t, err, "store conversation")
+		assert.Equal(t, []string{"printed"}, outcomes(m))
+	})
+}
+
+// The request of the result has a deadline, and another conversation works on the same order.
+func TestAResultFromOutsideOutlivesAWaitForClaims(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		svc, open := s.process(), s.pause("print 60")
+		go func() { _, _ = svc.Run(t.Context(), "other", calls("close 60")) }()
+		time.Sleep(time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		defer cancel()
+		_, _ = svc.Answer(ctx, "chat", open[0], printed)
+		time.Sleep(time.Hour)
+		m, err := svc.Last(t.Context(), "chat")
+		require.NoError(t, err)
+		assert.Equal(t, []string{"printed"}, outcomes(m))
+	})
+}
+
+// The call after the outage cannot start. The questions beside it have nothing to do with that.
+func TestAnOutageKeepsFinishedResultsAndOtherQuestions(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		open := s.pause("refund 2, close 2, print 4, refund 5")
+		svc := s.processOn(outage{s.store, time.Now().Add(time.Second), time.Now().Add(time.Minute)})
+		_, err := svc.Answer(t.Context(), "chat", open[0], yes)
+		assert.ErrorIs(t, err, tool.ErrPending)
+		assert.Equal(t, open[1:], s.questions())
+		m, _ := svc.Cancel(t.Context(), "chat")
+		assert.Equal(t, []string{"refund 2", "NOT_RUN", "INTERRUPTED", "APPROVAL_UNAVAILABLE"}, outcomes(m))
+	})
+}
