@@ -29,6 +29,11 @@ func Complete(schema json.RawMessage) json.RawMessage {
 	return withoutReferencesToTop(completed)
 }
 
+// WithoutBooleans makes only the change of [Complete] that older MCP clients need.
+func WithoutBooleans(schema json.RawMessage) json.RawMessage {
+	return editor(func(*object) {}).schema(schema, 0)
+}
+
 // asObject says that arguments are an object, if their schema leaves that open.
 func asObject(schema json.RawMessage) json.RawMessage {
 	return editObject(withoutBoolean(schema), func(s *object) { s.add("type", `"object"`) })

@@ -32,7 +32,7 @@ func convertOutputSchemas(tools []*sdk.Tool) {
 		t.OutputSchema = nil
 		if output["type"] == "object" {
 			encoded, _ := json.Marshal(output) // it was decoded from JSON
-			t.OutputSchema = schema.Complete(encoded)
+			t.OutputSchema = schema.WithoutBooleans(encoded)
 		}
 	}
 }
