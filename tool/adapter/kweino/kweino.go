@@ -23,6 +23,8 @@
 // When a tool interrupts, later calls that conflict with it interrupt too, with [Held] as their
 // info. They need no answer. After the resume they run in order, and their tools see a first call.
 //
+// After adk.CancelImmediate or a panic of a tool, the calls that have not started never start.
+//
 // Calls with equal names and arguments can get each other's results if their ids are equal too, or
 // after a resume of a graph that does not give the node its message again, as eino's agents do. The
 // effects have the right order.
@@ -66,7 +68,7 @@ func Install(guard *adapter.Guard, conf *compose.ToolsNodeConfig) callbacks.Hand
 	if unknown := conf.UnknownToolsHandler; unknown != nil { // eino calls it without middleware
 		conf.UnknownToolsHandler = n.guardUnknown(unknown)
 	}
-	return callbacks.NewHandlerBuilder().OnStartFn(onStart).Build()
+	return callbacks.NewHandlerBuilder().OnStartFn(onStart).OnStartWithStreamInputFn(onStreamStart).OnErrorFn(onError).Build()
 }
 
 type node struct {
@@ -93,6 +95,7 @@ func (n *node) middleware() compose.ToolMiddleware {
 func wrap[F ~func(context.Context, *compose.ToolInput) (*Out, error), Out any](n *node, follow func(*Out, func(error))) func(F) F {
 	return func(next F) F {
 		return func(ctx context.Context, in *compose.ToolInput) (out *Out, err error) {
+			m, _ := ctx.Value(messageKey{}).(*message)
 			ctx, leave, err := n.enter(ctx, in)
 			if hint.IsRefusal(err) {
 				return textOutput[Out](err.Error()), nil
@@ -100,7 +103,11 @@ func wrap[F ~func(context.Context, *compose.ToolInput) (*Out, error), Out any](n
 			if err != nil {
 				return nil, err
 			}
+			returned := false
 			defer func() {
+				if !returned { // before the call leaves, or the next one could start first
+					m.panicked.Store(true)
+				}
 				if _, interrupted := compose.IsInterruptRerunError(err); interrupted {
 					leave(exec.ErrPaused)
 				} else if err == nil && out != nil && follow != nil {
@@ -110,7 +117,9 @@ func wrap[F ~func(context.Context, *compose.ToolInput) (*Out, error), Out any](n
 				}
 			}()
 			err = adapter.ErrResult // stays if the tool panics
-			return next(ctx, in)
+			out, err = next(ctx, in)
+			returned = true
+			return out, err
 		}
 	}
 }
@@ -124,6 +133,11 @@ func (n *node) enter(ctx context.Context, in *compose.ToolInput) (context.Contex
 	call := adapter.Call{ID: in.CallID, Name: n.name(in.Name), Arguments: in.Arguments}
 	facts := hint.Facts{Validate: func() error { return n.checkArguments(ctx, call) }}
 	inner, leave, err := m.enter(hint.With(ctx, facts), n, call)
+	if err == nil && m.isGivenUp(ctx) {
+		leave(errGivenUp)
+		// It becomes a result, because an error could hide the one that has ended the run.
+		return nil, nil, &hint.Refusal{Tool: call.Name, Reason: errGivenUp}
+	}
 	if errors.Is(err, exec.ErrPaused) {
 		// At the tool's own address, the tool would take the resume for its approval.
 		err = compose.Interrupt(compose.AppendAddressSegment(ctx, compose.AddressSegmentTool, "keywave"), Held)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cloudwego/eino/callbacks"
 	"github.com/cloudwego/eino/compose"
@@ -22,6 +23,8 @@ type message struct {
 
 	once  sync.Once
 	order *adapter.Order
+
+	panicked atomic.Bool // one of its tools has
 }
 
 // WithMessage returns the context for one Invoke or Stream of a ToolsNode outside of a graph, where
@@ -38,7 +41,7 @@ func WithMessage(ctx context.Context, in *schema.Message) context.Context {
 
 func onStart(ctx context.Context, info *callbacks.RunInfo, in callbacks.CallbackInput) context.Context {
 	if info == nil || info.Component != compose.ComponentOfToolsNode && info.Component != compose.ComponentOfAgenticToolsNode {
-		return ctx
+		return watchGraph(ctx, info)
 	}
 	agentic, _ := in.(*schema.AgenticMessage)
 	if agentic == nil {

@@ -20,6 +20,10 @@ func (n *node) guardUnknown(host unknownToolsHandler) unknownToolsHandler {
 	return func(ctx context.Context, name, arguments string) (result string, err error) {
 		call := adapter.Call{ID: compose.GetToolCallID(ctx), Name: name, Arguments: arguments}
 		err = n.runUnknown(ctx, call, func(ctx context.Context) error {
+			m, inMessage := ctx.Value(messageKey{}).(*message)
+			if inMessage && m.isGivenUp(ctx) {
+				return &hint.Refusal{Tool: name, Reason: errGivenUp}
+			}
 			result, err = host(ctx, name, arguments)
 			return err
 		})

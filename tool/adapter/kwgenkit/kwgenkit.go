@@ -48,6 +48,9 @@ func Generate(ctx context.Context, guard *adapter.Guard, g *genkit.Genkit, opts 
 
 // Prepare returns a registry and an option for one call of [ai.Generate], [ai.GenerateStream],
 // [ai.GenerateData] or the like. Pass both. The option includes the given middleware.
+//
+// Cancel the context of that call when it has returned. Otherwise queued restarts can still start
+// after a resume that Genkit has refused.
 func Prepare(guard *adapter.Guard, g *genkit.Genkit, middleware ...ai.ModelMiddleware) (api.Registry, ai.GenerateOption) {
 	return prepare(guard, g, middleware)
 }
