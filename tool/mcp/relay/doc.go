@@ -53,7 +53,8 @@
 // The server gets keywave's environment, and KEYWAVE_PARENTS. The command passes on its standard
 // error, its exit code and the signals INT, TERM, HUP and QUIT. On Windows, Ctrl+C closes the
 // server's input, and kills the server two seconds later. The command's own errors have the exit
-// code 2.
+// code 2. Once Run's context is done and its server has ended, the client has one second to read
+// the last messages.
 //
 // A server has no terminal, and the programs that it starts end with it. The commands ssh and sudo
 // keep the terminal, because they may ask for a password; on Unix, their programs can outlive them.
