@@ -32,6 +32,9 @@ func (r *Report) Summary() []string {
 	if r.Programs > 0 {
 		say("%s of Codex made %s.", count(r.Programs, "program"), count(r.ProgramCalls, "call"))
 	}
+	if r.Several == 0 && r.untimed.Single > 0 {
+		say("If your host saves each result right behind its call, that hides which calls were one message: save the responses.")
+	}
 	if r.EquallyLong {
 		return append(all, r.untimedSummary()...)
 	}

@@ -35,7 +35,11 @@ func (r *Report) addUntimed(calls []Call, limit int) {
 // untimedSummary is the part of [Report.Summary] for messages without times.
 func (r *Report) untimedSummary() (all []string) {
 	if r.Copies > 0 {
-		all = append(all, fmt.Sprintf("A repeated message counts once, which leaves out %d.", r.Copies))
+		all = append(all, fmt.Sprintf("A message that is repeated counts once, which leaves out %s. Unless its "+
+			"calls have random IDs, it is known by the conversation before it.", count(r.Copies, "repeat")))
+	}
+	if others := r.Several - r.Waits.Messages; others > 0 {
+		all = append(all, fmt.Sprintf("The table leaves out agents' logs, with %s of several calls.", count(others, "message")))
 	}
 	if len(r.unknown) > 0 {
 		all = append(all, r.askForRules())
@@ -56,7 +60,7 @@ func (w Waits) table() string {
 	}
 	add("one by one", w.Serial)
 	add("rolling pool", w.Rolling)
-	add("waves", w.Waves)
-	add("keyed", w.Keyed)
+	add("keywave, waves", w.Waves)
+	add("keywave, keyed", w.Keyed)
 	return b.String()
 }

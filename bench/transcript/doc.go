@@ -23,10 +23,12 @@
 //
 //   - Items of the Responses API are one message until the next result. So if a host has saved each
 //     result right behind its call, every call counts as a message of its own.
-//   - A message that requests repeat is returned each time, with the same IDs. An ID of less than 16
-//     bytes gets a suffix for that, which follows from the conversation before it.
+//   - A message that requests repeat is returned each time. The IDs of its calls get a suffix, so that
+//     they are equal in copies and only there. Unless an ID is random, a copy is known by the user's
+//     texts and the calls before it. Two users with equal ones then count as one, in a log of requests
+//     or in two files. And a request in another file counts again if it has trimmed them.
 //   - A file that does not show which calls were one message, or which messages are repeats, is an
-//     error. Requests with short IDs and a trimmed history are recognized only within one file.
+//     error.
 //
 // Calls in a form that it does not know are counted in [Log].Unread, so that a log is never taken for one without calls.
 package transcript

@@ -2,10 +2,12 @@ package transcript
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
+	"regexp"
+	"slices"
 
 	"github.com/go-json-experiment/json/jsontext"
 
@@ -31,37 +33,49 @@ type saved struct {
 	unread    int
 	problem   string // of the first one that is not read
 	ambiguous error
+
+	hasFinished, hasUnfinished bool // responses of Gemini
 }
 
-// A conversation is a list of messages or items, as in a request.
-type conversation struct {
-	entries    []savedEntry
-	calls      []json.RawMessage // items of the Responses API that belong to the next message
-	callsLine  int
-	hasOutputs bool // an item has the result of a call
-	hasJoined  bool // several items were taken for one message
-}
+var (
+	finishReason = regexp.MustCompile(`"finish_?[rR]eason"\s*:\s*"`)
 
-// A savedEntry is what stays the same in each copy of an entry. Hosts shorten old results.
-type savedEntry struct {
-	role, text string
-	message    *Message // nil: it has no calls
-}
+	errStream = errors.New("it has pieces of messages, as a stream sends them: save whole responses")
+	errOwed   = errors.New("it has function_call items without their outputs, so it does not show " +
+		"which calls were one message: save whole responses, or the outputs too")
+)
 
 // A savedObject has the members by which an object shows what it is.
 type savedObject struct {
 	Role, Type                  string
 	Content, Parts              json.RawMessage
 	Choices, Candidates, Output json.RawMessage
+	ToolCalls                   json.RawMessage `json:"tool_calls"`
 	StopReason                  json.RawMessage `json:"stop_reason"`
 	CallID                      string          `json:"call_id"`
 }
 
-func (o *savedObject) isEntry() bool { return o.Role != "" || o.CallID != "" || o.Type == "reasoning" }
+// isEntry reports whether the object is a message or an item. A host's own record can have a role
+// or a call_id too.
+func (o *savedObject) isEntry() bool {
+	isMessage := o.Role != "" && (o.Content != nil || o.Parts != nil || o.ToolCalls != nil)
+	return isMessage || o.Type != "" && o.CallID != "" || o.Type == "reasoning"
+}
 
 func (o *savedObject) isResponse() bool {
 	isList := func(member json.RawMessage) bool { return bytes.HasPrefix(member, []byte("[")) }
-	return !o.isEntry() && (isList(o.Choices) || isList(o.Candidates) || isList(o.Output))
+	if isList(o.Choices) || isList(o.Candidates) {
+		return true
+	}
+	// The output of a trace is a whole conversation, which has results.
+	var output []struct{ Role, Type string }
+	decode(o.Output, &output)
+	for _, item := range output {
+		if item.Type == "" || item.Type == "function_call_output" || item.Role == "user" {
+			return false
+		}
+	}
+	return isList(o.Output)
 }
 
 // read reads a record of the file.
@@ -74,11 +88,27 @@ func (s *saved) read(line int, record []byte) {
 		s.found = true
 		return
 	}
+	lists, responses := len(s.conversations), len(s.responses)
 	found := s.search(record, 0)
+	s.pair(lists, responses)
 	s.found = s.found || found
 	if !found && callLike.Match(record) {
 		s.skip(errors.New("it can have calls, but is no response, conversation or request"))
 	}
+}
+
+// pair adds a response to its request, if a record has one of each. The next request has a copy of it,
+// maybe in another file. The arguments say how many of both there were before the record.
+func (s *saved) pair(lists, responses int) {
+	if len(s.conversations) == lists+1 && len(s.responses) == responses+1 {
+		c := s.conversations[lists]
+		if c.entries[len(c.entries)-1].role != "assistant" {
+			c.entries = append(c.entries, savedEntry{role: "assistant", message: s.responses[responses]})
+			s.responses = s.responses[:responses]
+		}
+	}
+	kept := slices.DeleteFunc(s.conversations[lists:], (*conversation).lacksCalls)
+	s.conversations = s.conversations[:lists+len(kept)]
 }
 
 // maxWrapping is how many levels of a host's own records are searched. Each is read once for each
@@ -105,11 +135,19 @@ func (s *saved) search(value []byte, depth int) (found bool) {
 func (s *saved) searchObject(value []byte, depth int) (found bool) {
 	var o savedObject
 	decode(value, &o)
-	hasMessage := o.Role != "" && (o.Content != nil || o.Parts != nil || callLike.Match(value))
-	if o.isResponse() || hasMessage {
+	if bytes.Contains(o.Choices, []byte(`"delta"`)) {
+		s.ambiguous = errStream
+		return true
+	}
+	if o.isResponse() || o.isEntry() && o.Role != "" {
 		m := s.parse(o.asResponse(value), s.line)
 		if m != nil {
 			s.responses = append(s.responses, m)
+		}
+		if o.Candidates != nil { // only the last piece of a stream of Gemini has a reason
+			finished := finishReason.Match(o.Candidates)
+			s.hasFinished = s.hasFinished || finished
+			s.hasUnfinished = s.hasUnfinished || !finished && m != nil
 		}
 		return true
 	}
@@ -141,82 +179,22 @@ func (s *saved) searchList(value []byte, depth int) (found bool) {
 	return found
 }
 
+func (o *savedObject) isOfModel() bool { return o.Role == "assistant" || o.Role == "model" }
+
 // asResponse returns a message in a form that tool.ParseCalls takes, or nil if it is not the model's.
 func (o *savedObject) asResponse(value []byte) []byte {
-	switch {
-	case o.Role != "" && o.Role != "assistant" && o.Role != "model":
+	if o.Role != "" && !o.isOfModel() {
 		return nil
-	case o.Parts != nil: // Gemini
-		return fmt.Appendf(nil, `{"candidates":[{"content":%s}]}`, value)
 	}
-	return value
-}
-
-// add adds a message or an item to a conversation.
-func (s *saved) add(c *conversation, o *savedObject, value []byte) {
-	switch {
-	case o.Role == "system", o.Role == "developer": // it can have the time of each request
-	case o.Role == "" && strings.HasSuffix(o.Type, "_output"):
-		s.endMessage(c)
-		c.hasOutputs = true
-		c.entries = append(c.entries, savedEntry{role: "tool"})
-	case o.Role == "":
-		c.calls, c.callsLine = append(c.calls, value), s.line
-	case o.Role == "assistant" && len(c.calls) > 0 && !callLike.Match(value): // a text between calls
-	case o.Role == "tool":
-		s.endMessage(c)
-		c.entries = append(c.entries, savedEntry{role: o.Role})
-	default:
-		s.endMessage(c)
-		message := s.parse(o.asResponse(value), s.line)
-		c.entries = append(c.entries, savedEntry{o.Role, o.text(), message})
+	if o.Parts == nil && o.Candidates == nil {
+		return value
 	}
-}
-
-// text returns what a message says, without marks for caches, which move from request to request.
-func (o *savedObject) text() (text string) {
-	var parts []struct{ Text string }
-	decode(o.Content, &text)
-	decode(o.Content, &parts)
-	decode(o.Parts, &parts)
-	for _, part := range parts {
-		text += part.Text
+	// Gemini's SDK for Python spells the member in its own way.
+	value = bytes.ReplaceAll(value, []byte(`"function_call"`), []byte(`"functionCall"`))
+	if o.Candidates != nil {
+		return value
 	}
-	return text
-}
-
-// endMessage makes one message of the items that have come since the last result.
-func (s *saved) endMessage(c *conversation) {
-	if len(c.calls) == 0 {
-		return
-	}
-	items, _ := json.Marshal(c.calls) // they are valid JSON
-	c.calls = nil
-	m := s.parse(items, c.callsLine)
-	if m != nil {
-		c.hasJoined = c.hasJoined || len(m.Calls) > 1
-		c.entries = append(c.entries, savedEntry{role: "assistant", message: m})
-	}
-}
-
-func (s *saved) end(c *conversation) {
-	s.endMessage(c)
-	if c.hasJoined && !c.hasOutputs {
-		s.ambiguous = errors.New("a list has function_call items but none of their outputs, so it does " +
-			"not show which calls were one message: save whole responses, or the outputs too")
-	}
-	if len(c.messages()) > 0 {
-		s.conversations = append(s.conversations, c)
-	}
-}
-
-func (c *conversation) messages() (all []*Message) {
-	for _, e := range c.entries {
-		if e.message != nil {
-			all = append(all, e.message)
-		}
-	}
-	return all
+	return fmt.Appendf(nil, `{"candidates":[{"content":%s}]}`, value)
 }
 
 // parse returns the message in a response, or nil if it has no calls or cannot be read.
@@ -260,11 +238,15 @@ func (s *saved) skip(cause error) {
 // log returns the messages, or an error if the file does not show what they are.
 func (s *saved) log(damaged damage) (*Log, error) {
 	s.end(&s.loose)
+	s.conversations = slices.DeleteFunc(s.conversations, (*conversation).lacksCalls)
+	if s.hasFinished && s.hasUnfinished {
+		s.ambiguous = errStream
+	}
 	if s.loose.hasJoined && damaged.found() {
 		s.ambiguous = errors.New("a line among its items is damaged, so it does not show which calls were one message")
 	}
 	messages, err := s.identified()
-	if err := errors.Join(s.ambiguous, err); err != nil {
+	if err := cmp.Or(s.ambiguous, err); err != nil {
 		return nil, fmt.Errorf("%s: %w", s.file, err)
 	}
 	log := &Log{Messages: messages, Unread: s.unread}

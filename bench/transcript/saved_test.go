@@ -56,7 +56,9 @@ func (f form) ask(ids ...string) string {
 }
 
 // step returns such a message and its results.
-func (f form) step(ids ...string) string { return f.ask(ids...) + ", " + f.results }
+func (f form) step(ids ...string) string {
+	return f.ask(ids...) + strings.Repeat(", "+f.results, len(ids))
+}
 
 func says(role, text string) string { return fmt.Sprintf(`{"role": %q, "content": %q}`, role, text) }
 
@@ -128,6 +130,20 @@ func TestEachSavedMessageCountsOnce(t *testing.T) {
 		"a changed history with long IDs": {1, []string{
 			request(ann, chat.step(long+"a")),
 			request(bob, chat.step(long+"a"), chat.step(long+"b", long+"c"))}},
+		"the newest request first": {1, []string{lines(request(bob, one, two), first)}},
+		"a reminder at the end":    {1, []string{lines(request(ann, one, bob), request(ann, one, two, bob))}},
+		"IDs that name the tool": {2, []string{
+			list(ann, chat.step("functions.get:0"), chat.step("functions.get:1", "functions.get:2")),
+			list(bob, chat.step("functions.get:0"), chat.step("functions.get:1", "functions.get:2"))}},
+		"the output of a trace": {1, []string{`{"output": ` + list(items.step("a"), items.step("b", "c")) + `}`}},
+		"messages with times": {1, []string{lines(
+			`{"timestamp": "2026-01-01T00:00:00Z", "message": `+anthropic.ask("a")+`}`,
+			`{"timestamp": "2026-01-01T00:00:01Z", "message": `+anthropic.ask("b", "c")+`}`)}},
+		"Gemini's SDK for Python": {1, []string{
+			strings.ReplaceAll(list(gemini.step(""), gemini.step("", "")), "functionCall", "function_call")}},
+		"a file for each request and response": {1, []string{
+			exchange(request(ann), completion(chat.ask("a"))),
+			exchange(first, completion(chat.ask("b", "c")))}},
 		"requests with their responses": {1, []string{lines(
 			exchange(request(ann), completion(chat.ask("a"))),
 			exchange(first, completion(chat.ask("b", "c"))))}},
@@ -155,10 +171,15 @@ func TestASavedFileThatGivesNoMessageSaysWhy(t *testing.T) {
 		"empty":                 {"", "no provider's message in it has calls"},
 		"no calls":              {list(says("user", "Hello.")), "no provider's message in it has calls"},
 		"not JSON":              {"data: " + completion(chat.ask("a")), "line 1 is damaged or not JSON"},
-		"items without outputs": {list(call, call), "none of their outputs"},
-		"damage between items":  {lines(call, `{"type": "function_call_out`, call, items.results), "a line among its items is damaged"},
-		"two choices":           {`{"choices": [{"message": ` + chat.ask("a") + `}, {}]}`, "more than one choice"},
-		"a chunk of a stream":   {`{"choices": [{"delta": ` + chat.ask("a") + `}]}`, "cannot be read: 1"},
+		"items without outputs": {list(call, call), "without their outputs"},
+		"only the last output":  {list(call, call, items.results), "without their outputs"},
+		"a message in pieces":   {list(gemini.ask(""), gemini.step("")), "pieces of messages"},
+		"a stream of Gemini": {lines(
+			`{"candidates": [{"content": `+gemini.ask("")+`}]}`,
+			`{"candidates": [{"content": `+gemini.ask("")+`, "finishReason": "STOP"}]}`), "pieces of messages"},
+		"damage between items": {lines(call, `{"type": "function_call_out`, call, items.results), "a line among its items is damaged"},
+		"two choices":          {`{"choices": [{"message": ` + chat.ask("a") + `}, {}]}`, "more than one choice"},
+		"a chunk of a stream":  {`{"choices": [{"delta": ` + chat.ask("a") + `}]}`, "pieces of messages"},
 		"a changed history without IDs": {lines(
 			request(says("user", "It is 9:00."), gemini.step("")),
 			request(says("user", "It is 9:01."), gemini.step(""), gemini.step("", ""))), "no unique IDs"},

@@ -1,6 +1,7 @@
 package transcript
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -136,6 +137,12 @@ type record struct {
 	Messages []json.RawMessage // of a document
 }
 
+// hasAgentsMessage reports whether the record is one of an agent, and not a host's own record around
+// the message of a provider.
+func (e *record) hasAgentsMessage() bool {
+	return bytes.HasPrefix(e.Message, []byte("{")) && e.Type+e.Role+e.UUID != ""
+}
+
 // callLike finds what looks like a call, whoever has written the log: {"type": "tool-use"}, {"tool_calls": …}.
 var callLike = regexp.MustCompile(`"type"\s*:\s*"(tool|function)[-_/]?([uU]se|[cC]alls?)"|"(tool|function)[-_]?([uU]se|[cC]alls?)"\s*:`)
 
@@ -174,7 +181,7 @@ func (r *reader) dispatch(e *record) {
 		r.codex(e)
 	case e.Item != nil:
 		r.codexExec(e)
-	case e.Message != nil:
+	case e.hasAgentsMessage():
 		r.hasUUIDs = r.hasUUIDs || e.UUID != ""
 		r.chat(e)
 	case e.Data != nil:
