@@ -17,10 +17,8 @@ var (
 	rewind = regexp.MustCompile(`\r+|\x08+|\x1b\[[01]?G|\r?\n\x1b\[1?A`)
 )
 
-const (
-	minFrames = 20      // of a line that is redrawn; paste can join a few CRLF files
-	maxFrames = 4 << 10 // bytes that clipFrames keeps of each end of a line
-)
+// minFrames is how many frames a redrawn line has at least. paste can join a few CRLF files.
+const minFrames = 10
 
 // withoutEarlierFrames returns a line that is redrawn again and again without the frames that later
 // ones replace. Any other line stays as it is.
@@ -49,16 +47,37 @@ func withoutEarlierFrames(line string) string {
 // mayBeRecords reports whether a line can be the rows of a file whose lines end with CR alone, or
 // that has lost its LFs. A progress bar that ends each frame with CR looks the same.
 func mayBeRecords(line string) bool {
-	return !strings.HasPrefix(line, "\r") && !strings.ContainsAny(line, "\b\x1b")
+	if strings.ContainsAny(line, "\b\x1b") {
+		return false
+	}
+	if !strings.HasPrefix(line, "\r") {
+		return true
+	}
+	// The first row can be empty. A bar that begins each frame with CR ends with one only to clear itself.
+	rows, endsWithCR := strings.CutSuffix(strings.TrimRight(line, " \n"), "\r")
+	last := rows[strings.LastIndexByte(rows, '\r')+1:]
+	return endsWithCR && strings.TrimSpace(last) != ""
 }
 
-// clipFrames leaves out the middle of a line with many CRs. It is for an output that must be cut
-// anyway, so that such a line does not crowd out the others.
-func clipFrames(line string) string {
-	if strings.Count(line, "\r") < minFrames {
-		return line
+// clipFrames leaves out the middle of each line with many CRs, so that these do not crowd out the
+// others. It is for an output that must be cut anyway.
+func clipFrames(text string) string {
+	const least, most = 40, 4 << 10 // bytes of each end of such a line
+	hasFrames := func(line string) bool { return strings.Count(line, "\r") >= minFrames }
+	room, count := maxEnd, 0 // half of what a result has, because the marks of the gaps need room too
+	for line := range strings.Lines(text) {
+		if hasFrames(line) {
+			count++
+		} else {
+			room -= len(line)
+		}
 	}
-	return excerpt{head: line}.within(maxFrames)
+	return mapLines(text, func(line string) string {
+		if !hasFrames(line) {
+			return line
+		}
+		return excerpt{head: line}.within(min(max(least, room/2/max(1, count)), most))
+	})
 }
 
 // mapLines replaces each line of a text. A line goes on if the cursor returns to it at once.

@@ -51,6 +51,9 @@ func TestRowsThatEndWithCRReachTheModel(t *testing.T) {
 	fits := "$ cat orders.csv\n" + repeated("customer-%d,paid\r", 1000) + "\n"
 	assert.Equal(t, fits, modelReads(fits))
 
+	pasted := "\r" + repeated(",customer-%d\r", 300) + "\n" // the file begins with an empty line
+	assert.Equal(t, pasted, modelReads(pasted))
+
 	long := modelReads(repeated("customer-%d,paid\r", 9000))
 	assert.Contains(t, long, repeated("customer-%d,paid\r", 200))
 	assert.Contains(t, long, "\rcustomer-9998,paid\rcustomer-9999,paid\r")
@@ -60,7 +63,7 @@ func TestRowsThatEndWithCRReachTheModel(t *testing.T) {
 func TestOnlyColoursAndEarlierFramesAreLeftOut(t *testing.T) {
 	for name, tt := range map[string]struct{ printed, want string }{
 		"a bar":             {"a\n" + repeated("\r%d%%", 50) + "\nb", "a\n1049%\nb"},
-		"a shorter end":     {repeated("\rat %d", 50) + "\rok\r\n", "ok\r\n"},
+		"a shorter end":     {repeated("\rat %d", 50) + "\rok\n", "ok\n"},
 		"a cleared bar":     {repeated("\r%d", 50) + "\r    \r", "1049\r    \r"},
 		"an erased row":     {repeated("%d\r\x1b[K", 50) + "ok", "\x1b[Kok"},
 		"the first column":  {repeated("\x1b[1G%d", 50), "1049"},
@@ -93,6 +96,11 @@ func TestCondensingAddsNothingAndKeepsTheLastLine(t *testing.T) {
 func TestFramesThatEndWithCRDoNotCrowdOutAMessage(t *testing.T) {
 	progress := repeated("frame=%d\r", 9000)
 	assert.Contains(t, modelReads(progress+"\nerror: disk full\n"+progress), "\nerror: disk full\n")
+
+	for _, epoch := range []string{repeated("batch %d, loss 0.25\r", 100) + "\n", repeated("\rbatch %d, loss 0.25", 50)[:250] + "\n"} {
+		training := strings.Repeat(epoch, 90)
+		assert.Contains(t, modelReads(training+"warning: NaN\n"+training), "\nwarning: NaN\n")
+	}
 }
 
 func TestProgressDoesNotCrowdOutAMessage(t *testing.T) {

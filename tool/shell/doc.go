@@ -23,9 +23,9 @@
 // than 32 KiB.
 //
 //   - Colour codes are left out.
-//   - Of a line that is redrawn 20 times or more, the last frame is kept. If its frames only end with
+//   - Of a line that is redrawn 10 times or more, the last frame is kept. If its frames only end with
 //     CR, they can also be the rows of a file. Such a line stays whole unless the output is too long,
-//     and then keeps 4 KiB of each end.
+//     and then keeps up to 4 KiB of each end.
 //
 // Both are looked for in the first and the last 2 MiB.
 //

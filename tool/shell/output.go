@@ -81,13 +81,13 @@ func (c *capture) result() (value, condensed string) {
 	printed := c.excerpt()
 	short := printed.edit(condense)
 	if short.size() > 2*maxEnd {
-		short = short.edit(func(text string) string { return mapLines(text, clipFrames) })
+		short = short.edit(clipFrames)
 	}
 	hidden := printed.size() - short.size()
 	if hidden <= maxHidden {
 		return printed.within(maxEnd), ""
 	}
-	const note = "[%d bytes of colour codes and of lines that overwrite themselves are left out; " +
+	const note = "[%d bytes of colour codes, and of lines that are redrawn or have many CRs, are left out; " +
 		"cat -v shows them.]\n"
 	condensed = fmt.Sprintf(note, hidden) + short.within(maxEnd)
 	if printed.size() > 2*maxEnd {
