@@ -93,14 +93,15 @@ func (s *server) send(ctx context.Context, t *sdk.Tool, params *sdk.CallToolPara
 	}
 	ctx, answer := expectAnswer(ctx)
 	defer answer.end()
+	announced := s.announced.Load()
 	result, err := c.callTool(ctx, params)
 	order.ReportSent(ctx) // if it was cancelled before it was written
 	if response := answer.response.Load(); response != nil && response.Error == nil {
-		c.awaitList(ctx)
+		c.awaitList(ctx, announced)
 		return response.Result, nil
 	}
 	if err == nil { // the transport cannot be tapped
-		c.awaitList(ctx)
+		c.awaitList(ctx, announced)
 		return json.Marshal(result)
 	}
 	cause := context.Cause(ctx)

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
@@ -143,11 +144,12 @@ func (c *Client) Instructions() string {
 // A server is a [Server] with its connection and its tools.
 type server struct {
 	Server
-	client   *Client
-	claims   *claims.Server
-	tried    chan struct{}      // is closed after the first attempt to connect
-	changed  chan chan struct{} // asks for the list of tools to be read, and the channel to be closed then
-	progress sync.Map           // func(*sdk.ProgressNotificationParams) for each call that runs, by its token
+	client    *Client
+	claims    *claims.Server
+	tried     chan struct{}      // is closed after the first attempt to connect
+	changed   chan chan struct{} // asks for the list of tools to be read, and the channel to be closed then
+	announced atomic.Int64       // how often the server has said that its tools have changed
+	progress  sync.Map           // func(*sdk.ProgressNotificationParams) for each call that runs, by its token
 
 	mu      sync.Mutex
 	conn    *connection       // nil: there is no connection

@@ -8,11 +8,12 @@
 //	err = client.Ready(ctx) // says which servers are not connected; the tools of the others are there
 //
 // In the [tool.Set], the tool edit_file of the server files is called files__edit_file. A change of
-// tools that a server announces before it answers a call is in the Set when that call returns,
-// unless the server has announced changes without a break for a second.
+// tools that a server announces before it answers a call is in the Set when that call returns. The
+// call waits up to 5 seconds for the list, and not for a server that announces changes without end.
+// A server on go-sdk announces a change some milliseconds late, so a quick answer can come first.
 //
-// The model reads the content of a result. It also reads the structured result, unless all its
-// values are in that content.
+// The model reads the content of a result. It also reads the structured result, as far as the content
+// lacks its values. Long base64 in that is left out.
 //
 // # Which calls overlap
 //

@@ -9,26 +9,31 @@ import (
 )
 
 const (
-	envComment = `[ \t]*(?:#.*)?\n`
+	envComment = `\h*(?:#.*)?\n`
 
 	// A backtick that is not closed can be part of a password, so the last form takes it.
-	envValues = `[ \t]*"((?:[A-Za-z]:|\.\.?|\\)\\[^\\"][^"\n]*)"` + envComment + // a Windows path
-		`|[ \t]*"((?:\\(?s:.)|[^"\\])*)"` + envComment +
-		`|[ \t]*'((?:[^'\n]|\\')*|[^']*)'` + envComment +
-		"|[ \\t]*`([^`]*)`" + envComment +
-		`|[ \t]*()(?:[ \t]#.*)?\n` +
-		`|[ \t]*([^"'\s].*?)(?:[ \t]+#.*|[ \t]*)\n`
+	envValues = `\h*"((?:[A-Za-z]:|\.\.?|\\)\\[^\\"][^"\n]*)"` + envComment + // a Windows path
+		`|\h*"((?:\\(?s:.)|[^"\\])*)"` + envComment +
+		`|\h*'((?:[^'\n]|\\')*|[^']*)'` + envComment +
+		"|\\h*`([^`]*)`" + envComment +
+		`|\h*()(?:\h#.*)?\n` +
+		`|\h*([^"'\s\p{Zs}].*?)(?:\h+#.*|\h*)\n`
 
 	withEscapes = 3 // the group of envEntry for other values in double quotes
 )
 
 var (
-	envGap   = regexp.MustCompile(`\A(?:\s+|#.*)*`)
-	envEntry = regexp.MustCompile(`\A(?:export[ \t]+)?([^\s=:#"']+)[ \t]*[=:](?:` + envValues + `)`)
+	envGap   = envPattern(`\A(?:\s+|\h+|#.*)*`)
+	envEntry = envPattern(`\A(?:export\h+)?([^\s\p{Zs}=:#"']+)\h*[=:](?:` + envValues + `)`)
 
 	lineEnds   = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 	envEscapes = strings.NewReplacer(`\\`, `\`, `\r\n`, "\r\n", `\n`, "\n", `\"`, `"`, `\'`, `'`, `\$`, `$`)
 )
+
+// envPattern compiles a pattern in which \h is a tab or any space, such as one copied from a web page.
+func envPattern(pattern string) *regexp.Regexp {
+	return regexp.MustCompile(strings.ReplaceAll(pattern, `\h`, `[\t\p{Zs}]`))
+}
 
 // readEnvFile reads a dotenv file. A $ in it stays as it is, because passwords can have one. So
 // does a # within a word, a backslash that begins no escape, and each one in a path such as "C:\new\".

@@ -196,6 +196,7 @@ func TestEnvFileReadsAsInVSCode(t *testing.T) {
 		"A= # fill this in\nB=c # note\n":      {"A": "", "B": "c"},
 		"x-api-key=1\n\n# note\nexport A = b ": {"x-api-key": "1", "A": "b"},
 		"A=`it's \"b\"`\nB=`open\nC=":          {"A": `it's "b"`, "B": "`open", "C": ""},
+		"\u00a0\nA\u00a0=\u00a0b\u00a0\n":      {"A": "b"},
 		`A="--name \"my db\""`:                 {"A": `--name "my db"`},
 		"A=pass#word\nB=#fff\nC='a # b' # c":   {"A": "pass#word", "B": "#fff", "C": "a # b"},
 		"A: https://a/?b=c\nB=it's $HOME":      {"A": "https://a/?b=c", "B": "it's $HOME"},

@@ -47,7 +47,7 @@ func result(sent json.RawMessage) (out tool.Result, err error) {
 	}
 	if strings.TrimSpace(out.Text()) == "" {
 		out.Content = []tool.Block{{JSON: out.Value}}
-	} else if rest := exact.notInContent(); rest != nil {
+	} else if rest := exact.notInContent(out.Text()); rest != nil {
 		out.Content = append(out.Content, tool.Block{JSON: rest})
 	}
 	return out, err

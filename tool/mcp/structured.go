@@ -5,7 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"iter"
-	"maps"
+	"reflect"
+	"regexp"
 	"strings"
 	"unicode"
 )
@@ -28,32 +29,48 @@ func decodeExactly[T any](data []byte, v *T) error {
 // longMember is the size in bytes from which a value is not in the content by chance.
 const longMember = 100
 
+// base64Data matches what a model cannot read, such as an image.
+var base64Data = regexp.MustCompile(`[A-Za-z0-9+/]{1000,}=*`)
+
 // notInContent returns the structured result, without long members that the content has. It returns
-// nil if the content has all of it.
-func (r exactResult) notInContent() json.RawMessage {
+// nil if the content has all of it. text is that of the content.
+func (r exactResult) notInContent(text string) json.RawMessage {
 	shown := wordsOf(r.Content)
-	members, _ := r.StructuredContent.(map[string]any)
-	if len(members) <= 1 { // many servers wrap the value in a member that the content does not name
-		if shown.hasValues(r.StructuredContent) {
-			return nil
-		}
-		return encode(r.StructuredContent)
+	isLongAndShown := func(value any) bool { return len(encode(value)) >= longMember && shown.hasValues(value) }
+	members, isObject := r.StructuredContent.(map[string]any)
+	switch {
+	case spells(text, r.StructuredContent), !isObject && isLongAndShown(r.StructuredContent):
+		return nil
+	case !isObject:
+		return withoutBase64(encode(r.StructuredContent))
 	}
-	rest, hasAll := maps.Clone(members), true
+	rest, hasAll := map[string]any{}, true
 	for name, value := range members {
-		switch {
-		case !shown.hasValues(value):
-			hasAll = false
-		case len(encode(value)) >= longMember:
-			delete(rest, name)
-		case !shown.has(name): // "Found 6." does not say that 6 are overdue
-			hasAll = false
+		if isLongAndShown(value) {
+			continue
 		}
+		rest[name] = value
+		isWrapped := len(members) == 1 && spells(text, value) // as in {"result": value}
+		isNamed := shown.has(name) && shown.hasValues(value)  // "Found 6." does not say that 6 are late
+		hasAll = hasAll && (isWrapped || isNamed)
 	}
 	if hasAll {
 		return nil
 	}
-	return encode(rest)
+	return withoutBase64(encode(rest))
+}
+
+func withoutBase64(data json.RawMessage) json.RawMessage {
+	return base64Data.ReplaceAllFunc(data, func(run []byte) []byte {
+		return fmt.Appendf(run[:8:8], "… (%d bytes)", len(run)) // its first bytes can belong to an escape
+	})
+}
+
+// spells reports whether a text is the value itself, or its JSON.
+func spells(text string, value any) bool {
+	var decoded any
+	isJSON := json.Valid([]byte(text)) && decodeExactly([]byte(text), &decoded) == nil
+	return value == text || isJSON && reflect.DeepEqual(decoded, value)
 }
 
 func encode[T any](value T) json.RawMessage {

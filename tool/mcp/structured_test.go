@@ -1,6 +1,7 @@
 package mcp_test
 
 import (
+	"context"
 	"encoding/json"
 	"strings"
 	"sync/atomic"
@@ -11,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/mcp"
 )
 
@@ -24,7 +26,9 @@ func TestTheModelGetsStructuredDataOnce(t *testing.T) {
 		"a copy":          {invoices, invoices, invoices},
 		"with escapes":    {`{"payee": "Zo\u00eb", "n": 1}`, `{"payee":"Zoë","n":1}`, `{"payee": "Zo\u00eb", "n": 1}`},
 		"a wrapped text":  {"a\nb", `{"result":"a\nb"}`, "a\nb"},
-		"a table":         {"| INV-7 | Zoë |", invoices, "| INV-7 | Zoë |"},
+		"a table":         {"Invoices: | INV-7 | Zoë |", invoices, "Invoices: | INV-7 | Zoë |"},
+		"one number":      {"Checked 2.", `{"late":2}`, "Checked 2.\n" + `{"late":2}`},
+		"an image":        {"Done.", `{"png":"` + strings.Repeat("A", 4000) + `"}`, "Done.\n" + `{"png":"AAAAAAAA… (4000 bytes)"}`},
 		"equal by chance": {"Found 6.", `{"found":6,"late":6}`, "Found 6.\n" + `{"found":6,"late":6}`},
 		"a part":          {long, `{"body":"` + long + `","lines":1}`, long + "\n" + `{"lines":1}`},
 	} {
@@ -63,5 +67,31 @@ func TestToolsThatACallAnnouncesAreThereWithItsResult(t *testing.T) {
 		assert.Equal(t, []string{"s__toggle", "s__unlocked"}, names(tools))
 		require.Equal(t, "done", run(t, tools, "s__toggle"))
 		assert.Equal(t, []string{"s__toggle"}, names(tools))
+	})
+}
+
+func TestASlowListOfToolsFailsNoCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var called atomic.Bool
+		s := &script{tools: []any{definition("t")}}
+		s.list = func() any {
+			if called.Load() {
+				time.Sleep(time.Minute / 2)
+			}
+			return s.tools
+		}
+		s.call = func(c *scripted, id, _ json.RawMessage) {
+			called.Store(true)
+			c.send(`{"jsonrpc":"2.0","method":"notifications/tools/list_changed"}`)
+			c.answer(id, "done")
+		}
+		tools, _, err := start(t, mcp.Server{Name: "s", Transport: s.transport})
+		require.NoError(t, err)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		results, err := tool.Run(ctx, tools, []tool.Call{{Name: "s__t"}})
+		require.NoError(t, err)
+		assert.Equal(t, "done", results[0].Text())
+		time.Sleep(time.Minute)
 	})
 }

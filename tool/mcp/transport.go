@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
@@ -53,6 +54,7 @@ func (s *server) logProblem(problem string) { s.Log.Info(problem) }
 func (s *server) toolsChanged() {
 	s.mu.Lock() // or listed could end up as the older one of two channels
 	defer s.mu.Unlock()
+	s.announced.Add(1)
 	listed := make(chan struct{})
 	select {
 	case s.changed <- listed:
@@ -61,17 +63,26 @@ func (s *server) toolsChanged() {
 	}
 }
 
-// awaitList waits until the Set has the changes that the server has announced so far. The next
-// request to the model then offers a tool that a call has unlocked.
-func (c *connection) awaitList(ctx context.Context) {
-	c.server.mu.Lock()
+// listTime is how long the result of a call waits for a list of tools.
+const listTime = 5 * time.Second
+
+// awaitList waits until the Set has the changes that the server has announced during a call. The
+// next request to the model then offers a tool that the call has unlocked. before is how many
+// announcements there were at its start.
+func (c *connection) awaitList(ctx context.Context, before int64) {
+	if c.server.announced.Load() == before || c.changesInARow.Load() >= endless {
+		return
+	}
+	c.server.mu.Lock() // toolsChanged counts with the lock held, so this is its channel or a later one
 	listed := c.server.listed
 	c.server.mu.Unlock()
-	if listed == nil || c.changesInARow.Load() >= endless { // each call would wait for a pause
-		return
+	limit := listTime
+	if deadline, ok := ctx.Deadline(); ok { // a slow list must not turn a success into a timeout
+		limit = min(limit, time.Until(deadline)/2)
 	}
 	select {
 	case <-listed:
+	case <-time.After(limit):
 	case <-c.current.Done():
 	case <-ctx.Done():
 	}
