@@ -27,6 +27,7 @@ func TestTagsOfOtherLibrariesAreRead(t *testing.T) {
 	}{
 		{in: tagged[string](`description:"d"`), shown: `{"type":"string","description":"d"}`},
 		{in: tagged[string](`jsonschema_description:"d" description:"e"`), shown: `{"type":"string","description":"d"}`},
+		{in: tagged[string](`jsonschema:"optional" description:"d"`), shown: `{"type":"string","description":"d"}`},
 		{in: tagged[string](`jsonschema:"required" description:"d"`), shown: `{"type":"string","description":"d"}`, required: true},
 		{in: tagged[string](`jsonschema:"description=a\\, b, c=d e, default=1 if omitted,required"`),
 			shown: `{"type":"string","description":"a, b, c=d e, default=1 if omitted"}`, required: true},
@@ -78,6 +79,7 @@ func TestASettingThatIsNotFollowedIsNamed(t *testing.T) {
 		`"title=A b"`:   tagged[string](`jsonschema:"title=A b"`),
 		`"nullable"`:    tagged[string](`jsonschema:"description=a,nullable"`),
 		`"omitempty"`:   tagged[string](`jsonschema:"omitempty,description=a"`),
+		`"a|b"`:         tagged[string](`jsonschema:"enum=a|b"`),
 		`"b"`:           tagged[string](`jsonschema:"enum=a,b"`),
 		`"minimum=1"`:   tagged[string](`jsonschema:"minimum=1"`),
 		`"enum=1.5"`:    tagged[int](`jsonschema:"enum=1.5"`),

@@ -207,7 +207,8 @@ func (v varier) resolve(s schema) schema {
 		oneOf, _ := s["oneOf"].([]any)
 		for _, choice := range slices.Concat(anyOf, oneOf) {
 			alternative, _ := choice.(schema)
-			if s["properties"] == nil && !hasType(alternative, "null") {
+			properties, _ := s["properties"].(schema)
+			if len(properties) == 0 && !hasType(alternative, "null") {
 				s = alternative
 				break
 			}

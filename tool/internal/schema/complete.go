@@ -51,6 +51,9 @@ func withoutBoolean(schema json.RawMessage) json.RawMessage {
 
 // withoutReferencesToTop makes such references lead to a copy of the top in "$defs".
 func withoutReferencesToTop(schema json.RawMessage) json.RawMessage {
+	if !bytes.Contains(schema, []byte(`"$ref":"#"`)) {
+		return schema
+	}
 	name := "top"
 	for bytes.Contains(schema, []byte(`"`+name+`":`)) {
 		name += "_"

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -37,7 +38,11 @@ func readTags(tags reflect.StructTag, s *infer.Schema) (annotation, error) {
 	if isProse {
 		a, err = annotation{description: tag}, nil
 	}
-	a.description = cmp.Or(a.description, tags.Get("jsonschema_description"), tags.Get("description"))
+	explicit := cmp.Or(tags.Get("jsonschema_description"), tags.Get("description"))
+	mayBeFlag := isProse && !strings.Contains(tag, " ") // such as "optional"
+	if a.description == "" || mayBeFlag && explicit != "" {
+		a.description = explicit
+	}
 	return a, err
 }
 
@@ -84,6 +89,9 @@ func readSettings(items []string, kind string) (a annotation, err error) {
 		if err != nil {
 			return a, fmt.Errorf("tag jsonschema: %w", err)
 		}
+	}
+	if len(a.enum) == 1 && bytes.ContainsRune(a.enum[0], '|') { // every call would be refused
+		return a, fmt.Errorf("tag jsonschema: %s is one value of enum: write enum=a,enum=b", a.enum[0])
 	}
 	return a, nil
 }
