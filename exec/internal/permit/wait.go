@@ -115,14 +115,14 @@ func (c *Call) waits() bool { return c.wait.Load() != nil || c.waitsBelow.Load()
 
 // mayCloseCycle is a quick test that spares most waits the search, which takes linear time.
 //
-// Only the last wait of a cycle needs to search, and it sees all the others (see sleep). So this must
-// be true only if w completes a cycle. A cycle that forms without a new wait, at the end of a loan,
-// is left to afterLoan.
+// It must be true whenever w completes a cycle, and the last wait of a cycle sees all the others (see
+// sleep). A cycle can also form without a new wait, at the end of a loan: afterLoan searches then.
 func (c *Call) mayCloseCycle(w *wait) bool {
 	switch w.kind {
 	case forPermits:
-		// Every cycle has a wait of the graph. And a pool that is not exhausted has a permit on its
-		// way, or a holder that is awake and will either end or make this test itself.
+		// Every cycle has a wait of the graph. A pool that is not exhausted has a permit on its way, or
+		// a holder that is awake and will end or make this test itself, or no call at its semaphore yet.
+		// The first of the line is then about to sleep there, and its search finds the cycle of others too.
 		return graph.waits.Load() > 0 && c.lacksExhaustedPermit()
 	case forCall:
 		// Outside of the graph, the call holds nothing and adds no need to a parent. So a cycle can come
