@@ -57,6 +57,15 @@ func TestT17ACallIsCheckedAgainBeforeItIsHandedOut(t *testing.T) {
 	}
 }
 
+func TestT17ACallIsCheckedAgainWhateverTheTimeOfAsking(t *testing.T) {
+	forEachSetting(t, func(t *testing.T, v *visit) {
+		v.send("ship 1", "ship 1?")
+		v.inLookup = func(context.Context) error { return errStop }
+		_ = v.answer(north, v.open()["ship 1?"], yes)
+		assert.Empty(t, v.effects())
+	})
+}
+
 func TestT17ABodysCallInAServiceWithoutApproveIsNotRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		v := newVisit(t, setting{Way: "Service", Limit: 8})

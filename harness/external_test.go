@@ -143,12 +143,12 @@ func TestT17AResultCannotSetACode(t *testing.T) {
 	}
 }
 
-func TestT17HooksSeeAResultAsTheToolsOwn(t *testing.T) {
+func TestT17ReviewAndBudgetSeeAResultAndMiddlewareDoesNot(t *testing.T) {
 	forEachSetting(t, func(t *testing.T, v *visit) {
 		v.pipeline.Budget.Result = 600
 		v.pipeline.Middleware = []tool.Middleware{func(next tool.Handler) tool.Handler {
 			return func(ctx context.Context, c *tool.Invocation) (tool.Result, error) {
-				if c.Index == 1 { // a quota, which comes too late
+				if c.Index == 1 { // a quota, which would come too late
 					return tool.Result{Code: tool.Denied}, nil
 				}
 				r, err := next(ctx, c)
@@ -162,9 +162,9 @@ func TestT17HooksSeeAResultAsTheToolsOwn(t *testing.T) {
 		v.reply("print 1", resultOf(strings.Repeat("x", 5000)), "print 1")
 		v.reply("print 1", done)
 		results := v.end()
-		assert.Regexp(t, "^reviewed wrapped x", results[0].Text())
+		assert.Regexp(t, "^reviewed x", results[0].Text())
 		assert.LessOrEqual(t, len(results[0].Text()), 600)
-		assert.True(t, results[1].Code.MayHaveRun())
+		assert.Equal(t, "reviewed done", results[1].Text())
 	})
 }
 

@@ -50,12 +50,14 @@ func (j *job) Approve(ctx context.Context) bool {
 
 // awaitAnswers gets the approval of the call and, if it is external, its result.
 func (j *job) awaitAnswers(ctx context.Context) (ok bool, err error) {
-	if j.cleared {
-		return j.handOut(ctx)
+	if !j.cleared {
+		ok, err = j.ask(ctx)
+		if !ok || !j.lacksResult() {
+			return ok, err
+		}
 	}
-	ok, err = j.ask(ctx)
-	if !ok || !j.lacksResult() {
-		return ok, err
+	if j.approved == nil {
+		return j.handOut(ctx)
 	}
 	// The answer can have taken long, and the lane would check again only after the work was done.
 	var ask *Question

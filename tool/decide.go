@@ -39,10 +39,7 @@ func (j *job) Prepare(ctx context.Context) (exec.Decision, error) {
 	if ok, err := j.ask(ctx); !ok || err != nil {
 		return exec.Refuse, err
 	}
-	if j.lacksResult() { // the policy must decide again before the call is handed out
-		return j.Prepare(ctx)
-	}
-	return exec.Proceed, nil
+	return j.proceed(ctx)
 }
 
 const needsApprovalNow = "it needs approval now; call it again"

@@ -14,7 +14,7 @@ import (
 )
 
 // An external call is a question whose answer is its result. The lane waits for it as for an
-// approval, so it keeps its place and holds no claims. Its body then only returns the result.
+// approval, so it keeps its place and holds no claims. It has no body.
 //
 // Once the call is out, the work may be done. Nothing that decides whether a call may run is asked
 // again, and no result says that nothing was done.
@@ -30,7 +30,8 @@ func (j *job) lacksResult() bool {
 func (j *job) handOut(ctx context.Context) (ok bool, err error) {
 	stop := j.startAsking()
 	defer stop()
-	if !j.out.Load() {
+	wasOut := j.out.Load()
+	if !wasOut {
 		if err := j.askForResult(ctx); err != nil {
 			return false, err
 		}
@@ -48,7 +49,9 @@ func (j *job) handOut(ctx context.Context) (ok bool, err error) {
 		return false, nil
 	}
 	j.hasResult = true
-	return true, nil
+	// The lane must run the call, so that it repeats the look-ups that the work has outdated. But in a
+	// resumption they came after the work, and the result need not wait for any claims.
+	return !wasOut, nil
 }
 
 // askForResult passes the call to Approve. It does not wait for other questions, because it is not
@@ -109,7 +112,7 @@ func cancelCode(cause error) Code {
 }
 
 // fit returns an answer as the question keeps it, or an error if it is for the other kind of question.
-func (q askedQuestion) fit(a Answer) (Answer, error) {
+func (q askedQuestion) fit(a Answer, tool string) (Answer, error) {
 	switch {
 	case !q.External && a.Result != nil:
 		return a, errors.New("the question is an approval, which a result does not give")
@@ -118,11 +121,11 @@ func (q askedQuestion) fit(a Answer) (Answer, error) {
 	case a.Result == nil:
 		return a, nil
 	}
-	_, err := a.Result.clean("")
+	r, err := withoutCode(*a.Result).clean(tool)
 	if err != nil {
 		return a, fmt.Errorf("the result: %w", err)
 	}
-	return Answer{Allow: true, Result: new(*a.Result)}, nil
+	return Answer{Allow: true, Result: &r}, nil
 }
 
 // rejection returns the result of a call whose answer was no.
@@ -154,23 +157,10 @@ func (j *job) outgrown(ctx context.Context) *Result {
 
 // refusalWhileOut is [job.decide] for a call that was handed out.
 func (j *job) refusalWhileOut() *Result {
-	switch {
-	case j.asked.open():
+	if j.asked.open() {
 		return new(ended(Pending, j.name, nil))
-	case j.call.invalid(): // its tool is gone or has changed, and Settled takes the result
-		return new(j.call.refusal(j.lane.tools))
 	}
 	return nil
-}
-
-// keepResult returns the outcome of the body if a result has come, although the lane has not run the
-// call. A deadline or an outage can prevent that, but the work is done all the same.
-func (j *job) keepResult(ctx context.Context, o exec.Outcome) exec.Outcome {
-	_, notRun := errors.AsType[*exec.NotRunError](o.Err)
-	if !notRun || j.received.Load() == nil {
-		return o
-	}
-	return j.runHandler(context.WithoutCancel(ctx))
 }
 
 // failureWhileOut returns what a call that was handed out gets in place of a failure.

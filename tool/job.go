@@ -123,8 +123,15 @@ func (j *job) Starting() {
 }
 
 // Run implements [exec.Job].
-func (j *job) Run(ctx context.Context) exec.Outcome {
+func (j *job) Run(ctx context.Context) (o exec.Outcome) {
 	defer j.start.Done()
+	defer func() {
+		if v := recover(); v != nil {
+			r := ended(Panicked, j.name, v)
+			r.Meta, _ = json.Marshal(map[string]string{"stack": string(debug.Stack())})
+			o = exec.Outcome{Value: r}
+		}
+	}()
 	if j.late != nil { // from here on, the body can see its deadline in ctx
 		j.deadline.Stop()
 		limited, stop := j.withDeadline(ctx, j.call.Deadline, j.late)
@@ -135,22 +142,13 @@ func (j *job) Run(ctx context.Context) exec.Outcome {
 		j.lane.lane.Cancel(err)
 		return exec.Outcome{Err: &exec.NotRunError{Call: j.index, Cause: err}}
 	}
+	if j.hasResult {
+		return exec.Outcome{} // Settled takes the result
+	}
 	ctx, stop := j.withRunTimeout(ctx)
 	defer stop()
-	return j.runHandler(starts.With(ctx, j.start))
-}
-
-// runHandler runs the middleware and the body.
-func (j *job) runHandler(ctx context.Context) (o exec.Outcome) {
-	defer func() {
-		if v := recover(); v != nil {
-			r := ended(Panicked, j.name, v)
-			r.Meta, _ = json.Marshal(map[string]string{"stack": string(debug.Stack())})
-			o = exec.Outcome{Value: r}
-		}
-	}()
-	j.ran.Store(j.out.Load()) // whatever middleware says
 	ctx = context.WithValue(ctx, jobKey{}, j)
+	ctx = starts.With(ctx, j.start)
 	r, err := j.lane.pipeline.handler()(ctx, j.call)
 	return j.outcome(ctx, r, err)
 }
@@ -160,9 +158,6 @@ func body(ctx context.Context, c *Invocation) (Result, error) {
 	j := jobOf(ctx)
 	if j == nil {
 		return Result{}, notRunError{errors.New("middleware must derive the context that it passes on from its own")}
-	}
-	if r := j.received.Load(); r != nil {
-		return withoutCode(*r), nil
 	}
 	if ctx.Err() != nil {
 		return Result{}, notRunError{context.Cause(ctx)}
@@ -262,7 +257,9 @@ func (j *job) Settled(ctx context.Context, o exec.Outcome) error {
 	if j.deadline != nil {
 		j.deadline.Stop()
 	}
-	o = j.keepResult(ctx, o)
+	if r := j.received.Load(); r != nil { // the work is done, whether or not the lane has run the call
+		o = exec.Outcome{Value: *r}
+	}
 	j.reporting <- struct{}{}
 	if o.Err == nil {
 		j.result, j.reviewable = o.Value.(Result), true

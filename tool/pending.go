@@ -137,7 +137,7 @@ func (j *job) postpone() {
 
 // takeAnswer keeps what Approve has returned. An answer of the wrong kind leaves the question open.
 func (j *job) takeAnswer(a Answer) {
-	a, err := j.asked.fit(a)
+	a, err := j.asked.fit(a, j.name)
 	if err == nil {
 		j.asked.Answer = &a
 		j.received.Store(a.Result)

@@ -184,7 +184,7 @@ type Answer struct {
 	Text    string // for the model, if the call is rejected
 
 	// Result answers a question that is External. It counts as one that the tool has returned: a Code
-	// only makes it an error, and middleware, review and budget see it.
+	// only makes it an error, and review and budget see it.
 	Result *Result `json:",omitempty"`
 }
 

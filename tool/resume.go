@@ -143,7 +143,7 @@ func (r *Resumption) read(lane origin) (asked []askedQuestion, precedents []prec
 		return nil, nil, fmt.Errorf("%d calls have %d results", len(r.Calls), len(r.Results))
 	}
 	asked = make([]askedQuestion, len(r.Calls))
-	open := map[string]*askedQuestion{}
+	open := map[string]int{} // the index of the call, by the ID of its question
 	for i, result := range r.Results {
 		if result.Code == Interrupted && result.Pending != nil {
 			if _, answered := r.Answers[result.Pending.Question]; answered {
@@ -167,20 +167,21 @@ func (r *Resumption) read(lane origin) (asked []askedQuestion, precedents []prec
 		switch {
 		case p.Question != "":
 			asked[i] = askedQuestion{ID: p.Question, Reason: p.Reason, Scope: p.Scope, External: p.External, class: state.Class}
-			open[p.Question] = &asked[i]
+			open[p.Question] = i
 		case state.Answered != nil:
 			asked[i] = *state.Answered
 		}
 	}
 	for id, answer := range r.Answers {
-		if open[id] == nil {
+		i, isOpen := open[id]
+		if !isOpen {
 			return nil, nil, fmt.Errorf("%w: %q", ErrNoQuestion, clip.Shorten(id, 100))
 		}
-		fitted, err := open[id].fit(answer)
+		fitted, err := asked[i].fit(answer, r.Calls[i].Name)
 		if err != nil {
 			return nil, nil, err
 		}
-		open[id].Answer = &fitted
+		asked[i].Answer = &fitted
 	}
 	isPending := func(result Result) bool { return result.Code == Pending }
 	if !slices.ContainsFunc(r.Results, isPending) { // Take would disturb a resumption that still runs

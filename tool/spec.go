@@ -127,8 +127,8 @@ type Spec[In, Out any] struct {
 	// A call is handed out when the earlier calls that it conflicts with have settled, and after
 	// the approval if the policy wants one. Later conflicting calls wait for its result, and others
 	// go on as they do beside an approval. It holds no claims and no permit while it is out, so
-	// other conversations can use the same keys meanwhile. Middleware runs when the result is there,
-	// and cannot prevent the call.
+	// other conversations can use the same keys meanwhile. It has no body, so [Pipeline.Middleware]
+	// does not see it: use the Policy and the Review.
 	//
 	// If the message ends first, or Approve fails, the model reads that the call may have had an
 	// effect. That also happens if Approve postpones a call that a body has made. Without an

@@ -11,7 +11,7 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
-// The store takes the lease, and fails from the write that records the start of print.
+// The store takes the lease, and then fails for half a minute.
 func TestAResultFromOutsideOutlivesAnOutage(t *testing.T) {
 	inShop(t, func(t *testing.T, s *shop) {
 		open, start := s.pause("print 1"), time.Now()
@@ -19,8 +19,33 @@ func TestAResultFromOutsideOutlivesAnOutage(t *testing.T) {
 			return write == 1 || time.Since(start) > 30*time.Second, true
 		}})
 		m, err := svc.Answer(t.Context(), "chat", open[0], printed)
-		assert.ErrorContains(t, err, "store conversation")
+		assert.NoError(t, err)
 		assert.Equal(t, []string{"printed"}, outcomes(m))
+	})
+}
+
+// Only the write that takes the lease arrives, as if the process died right after it.
+func TestAResultFromOutsideOutlivesACrash(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		open := s.pause("print 1")
+		svc := s.processOn(&link{Store: s.store, fault: func(write int) (bool, bool) { return write == 1, true }})
+		_, err := svc.Answer(t.Context(), "chat", open[0], printed)
+		require.Error(t, err)
+		m, _ := s.process().Cancel(t.Context(), "chat")
+		assert.Equal(t, []string{"printed"}, outcomes(m))
+	})
+}
+
+// The host still gets the results at its deadline, so they do not wait for Last.
+func TestAMessageCanFollowOneThatMetItsDeadline(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		svc := s.process()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		m, _ := svc.Run(ctx, "chat", calls("close 5"))
+		require.Len(t, m.Results, 1)
+		_, err := svc.Run(t.Context(), "chat", calls("close 1"))
+		assert.NoError(t, err)
 	})
 }
 

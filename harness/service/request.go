@@ -171,7 +171,7 @@ func (r *request) release(ctx context.Context, results []tool.Result, workErr er
 	r.phase = released
 	r.state.setResults(results)
 	write := func() error {
-		r.state.Unread = r.client.Err() != nil // the client can also go during an outage
+		r.state.Unread = errors.Is(r.client.Err(), context.Canceled) // the client can also go during an outage
 		return r.write(ctx)
 	}
 	if err := retry(context.WithoutCancel(ctx), outageTime, write); err != nil {

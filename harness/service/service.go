@@ -143,7 +143,7 @@ func (s *Service) Answer(ctx context.Context, conversation, question string, ans
 			Results: r.state.results(),
 			Answers: map[string]tool.Answer{question: answer},
 			Take: func(ctx context.Context, interrupted []tool.Result) error {
-				r.state.resume(interrupted)
+				r.state.resume(interrupted, question, answer.Result)
 				return r.acquire(ctx)
 			},
 		}

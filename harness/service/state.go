@@ -119,13 +119,17 @@ func (s *state) begin(calls []tool.Call) {
 }
 
 // resume takes the pending calls. Of the results for [tool.Resumption.Take] it needs only the
-// rejections, because each start is recorded.
-func (s *state) resume(interrupted []tool.Result) {
+// rejections, because each start is recorded. external is the result that the answer to the
+// question has brought, or nil. It is stored at once, so that no crash loses it.
+func (s *state) resume(interrupted []tool.Result, question string, external *tool.Result) {
 	for _, i := range s.unfinished() {
 		e := &s.Entries[i]
 		switch {
 		case interrupted[i].Code == tool.ApprovalRejected:
 			e.Result, e.Final = interrupted[i], true
+		case external != nil && isOut(e.Result) && e.Result.Pending.Question == question:
+			e.Result = *external
+			e.Result.Code, e.Result.IsError = "", external.IsError || external.Code != "" // codes are for hosts
 		case isOut(e.Result):
 			e.Result = tool.Result{Code: tool.Interrupted}
 		default:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"strings"
 
 	"github.com/keywave-go/keywave/harness/examples/shop/internal/login"
 	"github.com/keywave-go/keywave/harness/service"
@@ -47,8 +48,12 @@ func (h history) addResults(ctx context.Context, conversation string, m service.
 		return err
 	}
 	for i, result := range m.Results {
+		text := result.Text()
+		if strings.TrimSpace(text) == "" { // Anthropic refuses a blank text
+			text = "(no output)"
+		}
 		const update = `UPDATE history SET result = $1 WHERE tenant = $2 AND conversation = $3 AND call_id = $4`
-		_, err := h.db.ExecContext(ctx, update, result.Text(), tenant, conversation, m.Calls[i].ID)
+		_, err := h.db.ExecContext(ctx, update, text, tenant, conversation, m.Calls[i].ID)
 		if err != nil {
 			return err
 		}
