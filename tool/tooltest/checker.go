@@ -107,9 +107,11 @@ type checkers[W any] []*checker[W]
 func (all checkers[W]) searchLast(t testing.TB) {
 	t.Helper()
 	c := all[len(all)-1]
-	steps := []func(rapid.TB) failure{
-		c.tryUnclaimed, c.overtake, c.screenPairs, c.tryPairs, c.screenExtremes, c.trySequences, c.tryCrowds,
-	}
+	all.try(t, c.tryUnclaimed, c.overtake, c.screenPairs, c.tryPairs, c.screenExtremes, c.tryCrowds)
+}
+
+func (all checkers[W]) try(t testing.TB, steps ...func(rapid.TB) failure) {
+	t.Helper()
 	for _, step := range steps {
 		f := step(t)
 		if f.found() {

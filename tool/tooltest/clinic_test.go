@@ -105,6 +105,58 @@ func TestPropertyReachesAToolBehindASignIn(t *testing.T) {
 	assert.Regexp(t, hiddenCounter.advice, report)
 }
 
+// Two payments collide only if two orders are open, although each payment needs only one.
+func TestASetupKeepsAllEarlierExamples(t *testing.T) {
+	writesOrder := func(in arguments) plan.Call { return plan.Writes("orders/" + in.ID) }
+	run := func(rows row, name string, in arguments) (string, error) {
+		switch {
+		case name == "open":
+			rows["orders/"+in.ID] = "open"
+			return "done", nil
+		case rows["orders/"+in.ID] != "open":
+			return "", errNotFound
+		}
+		rows["orders/"+in.ID] = nextNumber(rows)
+		return rows["counter"], nil
+	}
+	shop := newStore(row{"counter": "0"}, []declaration{{"open", "id", writesOrder}, {"pay", "id", writesOrder}}, mistake{}, run,
+		withID("open", "O1"), withID("open", "O2"), withID("pay", "O1"))
+	assert.Regexp(t, `(?s)after these examples:.*O1.*O2.*plan.Writes\("counter"\)`, failing.Report(t, shop.check))
+}
+
+func TestTheLogHasTheErrorAfterTheSignIn(t *testing.T) {
+	clinic := newClinic(mistake{}, 0)
+	clinic.world.Pairs = -1
+	clinic.world.Examples = append(clinic.world.Examples, withID("take_number", "R9"))
+	log := &logger{TB: t}
+	clinic.check(log)
+	assert.Contains(t, log.text, errNotFound.Error())
+	assert.NotContains(t, log.text, "sign in first")
+}
+
+func TestAProposalSeesTheIDsThatNormalizeRemoves(t *testing.T) {
+	const deal, account = "0a1b2c3d4e5f6071", "f7e6d5c4b3a29180"
+	declarations := []declaration{
+		{"close", "id", func(in arguments) plan.Call { return plan.Writes("deals/" + in.ID) }},
+		{"balance", "id", func(in arguments) plan.Call { return plan.Reads("accounts/" + in.ID) }},
+	}
+	run := func(rows row, name string, in arguments) (string, error) {
+		switch {
+		case name == "close" && in.ID == deal:
+			rows["deals/"+deal], rows["accounts/"+account] = "closed", "20"
+			return "done", nil
+		case name == "balance" && in.ID == account:
+			return rows["accounts/"+account], nil
+		}
+		return "", errNotFound
+	}
+	rows := row{"deals/" + deal: "open", "accounts/" + account: "10"}
+	s := newStore(rows, declarations, mistake{}, run, withID("close", deal), withID("balance", account))
+	anyID := regexp.MustCompile(`[0-9a-f]{16}`)
+	s.world.Normalize = func(text string) string { return anyID.ReplaceAllString(text, "ID") }
+	assert.Contains(t, failing.Report(t, s.check), `let close also claim plan.Writes("accounts/`+account)
+}
+
 func TestNormalizeHidesNoIDsFromTheSearch(t *testing.T) {
 	uuid := func(i int) string { return fmt.Sprintf("%08x-1111-4222-8333-44445555666%d", 0x1a0bcdef*i, i) }
 	declarations := []declaration{

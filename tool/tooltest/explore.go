@@ -141,13 +141,12 @@ func (c *checker[W]) examples(t rapid.TB) []tool.Call {
 func (c *checker[W]) findSequences(t rapid.TB, examples []tool.Call) {
 	t.Helper()
 	for i, r := range c.run(t, examples, oneByOne).results {
-		alone := c.probes[i].result
-		if !alone.failed {
+		if !c.probes[i].result.failed {
 			continue
 		}
 		if r.failed { // This is no error, because recordings contain calls that have failed.
 			t.Logf("tooltest: the example %s %s fails: %s",
-				examples[i].Name, examples[i].Arguments, alone.content)
+				examples[i].Name, examples[i].Arguments, r.content)
 			continue
 		}
 		c.sequences = append(c.sequences, examples[:i+1])

@@ -124,23 +124,39 @@ func (c *checker[W]) pairsForHint(t rapid.TB, calls []tool.Call, classes []plan.
 // earlier ones, so it gets the changes that it makes after them.
 func (c *checker[W]) probesForHint(t rapid.TB, calls []tool.Call) []*probe {
 	probes := c.probe(t, calls, nil)
-	w := c.open(t)
-	defer w.close()
-	for _, p := range probes {
-		before := w.state()
-		w.runAlone(p.call)
-		if !p.writes() {
-			p.changes = diff(before, w.state())
+	for i, p := range probes {
+		earlier := calls[:i]
+		if p.writes() {
+			earlier = nil
 		}
+		p.changes = c.changesAfter(t, earlier, p.call)
 	}
 	return probes
+}
+
+// changesAfter returns what a call changes, with the ids that Normalize removes: keys have them too.
+func (c *checker[W]) changesAfter(t rapid.TB, earlier []tool.Call, call tool.Call) []change {
+	w := c.open(t)
+	defer w.close()
+	for _, e := range earlier {
+		w.runAlone(e)
+	}
+	before := w.rawState()
+	w.runAlone(call)
+	after := w.rawState()
+	differ := func(a, b string) bool { return w.normalize.text(a) != w.normalize.text(b) }
+	if !differ(before, after) {
+		return nil
+	}
+	return filter(diff(before, after), func(c change) bool { return differ(c.before, c.after) })
 }
 
 // affects reports whether b returns or changes something else after a.
 func (c *checker[W]) affects(t rapid.TB, a, b *probe) bool {
 	both := c.run(t, []tool.Call{a.call, b.call}, oneByOne)
+	alone, afterA := diff(c.freshState, b.state), diff(a.state, both.world)
 	sameValue := func(x, y change) bool { return x.after == y.after }
-	return both.results[1] != b.result || !slices.EqualFunc(diff(a.state, both.world), b.changes, sameValue)
+	return both.results[1] != b.result || !slices.EqualFunc(afterA, alone, sameValue)
 }
 
 const dependenceHint = `

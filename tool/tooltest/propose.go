@@ -98,7 +98,8 @@ func (c *checker[W]) allKeysShare(a, b *probe, key string) bool {
 		return p.call.Name == a.call.Name && p.writes() && !slices.ContainsFunc(p.class.Claims, isAlike)
 	})
 	isSame := func(c change) bool { // as a step of a counter is, or the next item of a list
-		return c.place() == common.place() && (c.after == common.after || c.before == "")
+		isNew := c.before == "" || c.before == "null"
+		return c.place() == common.place() && (c.after == common.after || isNew)
 	}
 	leavesAlone := func(p *probe) bool { return !slices.ContainsFunc(p.changes, isSame) }
 	return found && len(others) > 0 && !slices.ContainsFunc(others, leavesAlone)

@@ -10,8 +10,10 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
-// A setup is the examples that another one needs before it, such as a sign-in. In a fresh world, all
+// A setup is the examples before one that needs some of them, such as a sign-in. In a fresh world, all
 // variations of that example would fail. So the whole search runs again in worlds that start after them.
+//
+// Those that the example does not need stay, because two calls collide only if both have a record.
 type setup []tool.Call
 
 // maxSetups bounds how often the search runs again, because recorded examples can have many setups.
@@ -29,7 +31,7 @@ func (c *checker[W]) setups(t rapid.TB) []setup {
 		earlier, example := sequence[:len(sequence)-1], sequence[len(sequence)-1]
 		suffices := func(s setup) bool { return c.succeedsAfter(t, s, example) }
 		if len(setups) < maxSetups && !slices.ContainsFunc(setups, suffices) {
-			setups = append(setups, shortest(earlier, suffices))
+			setups = append(setups, earlier)
 		}
 	}
 	return setups
@@ -42,17 +44,6 @@ func (c *checker[W]) succeedsAfter(t rapid.TB, s setup, example tool.Call) bool 
 		w.runAlone(call)
 	}
 	return !w.runAlone(example).failed
-}
-
-// shortest leaves out the calls that are not needed, because these could use up what others need.
-func shortest(s setup, suffices func(setup) bool) setup {
-	for i := len(s) - 1; i >= 0; i-- {
-		fewer := slices.Concat(s[:i], s[i+1:])
-		if suffices(fewer) {
-			s = fewer
-		}
-	}
-	return s
 }
 
 // describe returns the lines with which a report begins.

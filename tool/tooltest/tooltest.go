@@ -16,8 +16,8 @@ type World[W any] struct {
 	// thousands of them, but only one at a time, so New can also reset a shared server.
 	New func() (W, error)
 
-	// Digest returns everything that calls can change, as text in a fixed order. JSON, or one line
-	// for each record, gives the best reports.
+	// Digest returns everything that calls can change, as text in a fixed order. JSON gives the
+	// best proposals. Other text should have one line for each record.
 	Digest func(w W) (string, error)
 
 	// Close releases a world. It can be nil.
@@ -63,8 +63,8 @@ type World[W any] struct {
 	Pairs int
 
 	// HintWideClaims logs the tools that seem to claim more than they use. That never fails the
-	// test, so run it with -v to see the hints. It does not question claims of single keys. A hint
-	// can be wrong if no call has reached the case that needs the claim.
+	// test, so run it with -v to see the hints. It does not question claims of single keys, nor tools
+	// that fail in a fresh world. A hint can be wrong if no call has reached the case that needs the claim.
 	HintWideClaims bool
 }
 
@@ -89,6 +89,7 @@ func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, e
 		all = append(all, newChecker(t, world, tools, s))
 		all.searchLast(t)
 	}
+	all.try(t, fresh.trySequences) // last, because a long message makes it hard to name the right tool
 	logReach(t, fresh.source.tools, all.probes())
 	if world.HintWideClaims {
 		fresh.hintWideClaims(t)
