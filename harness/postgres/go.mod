@@ -5,7 +5,7 @@ go 1.26.1
 require (
 	github.com/alecthomas/kong v1.12.1
 	github.com/jackc/pgx/v5 v5.13.0
-	github.com/keywave-go/keywave v0.0.0-20261226051433-6b6a50b8683f
+	github.com/keywave-go/keywave v0.0.0-20261226094159-10762ab6cc5c
 	github.com/stretchr/testify v1.11.1
 	golang.org/x/sys v0.49.0
 )
@@ -25,7 +25,6 @@ require (
 	github.com/jackc/pgpassfile v1.0.0 // indirect
 	github.com/jackc/pgservicefile v0.0.0-20240606120523-5a60cdf6a761 // indirect
 	github.com/jackc/puddle/v2 v2.2.3 // indirect
-	github.com/joho/godotenv v1.5.1 // indirect
 	github.com/mattn/go-isatty v0.0.24 // indirect
 	github.com/modelcontextprotocol/go-sdk v1.9.0 // indirect
 	github.com/ncruces/go-strftime v1.1.0 // indirect
