@@ -128,7 +128,8 @@ type Spec[In, Out any] struct {
 	// the approval if the policy wants one. Later conflicting calls wait for its result, and others
 	// go on as they do beside an approval. It holds no claims and no permit while it is out, so
 	// other conversations can use the same keys meanwhile. It has no body, so [Pipeline.Middleware]
-	// does not see it: use the Policy and the Review.
+	// does not see it: use the Policy and the Review. A result is kept even if the tool was removed
+	// meanwhile, and the Review then gets an Invocation without a Tool.
 	//
 	// If the message ends first, or Approve fails, the model reads that the call may have had an
 	// effect. That also happens if Approve postpones a call that a body has made. Without an
