@@ -33,10 +33,12 @@
 //
 // # Clients that hang up
 //
-// Once a request has begun to work, cancelling its context does not stop it, but a deadline does.
-// Its results are stored, and [Service.Last] returns them until the next Run. That Run is refused
-// until Last or Cancel has returned them. A tool or an Approve that hangs holds its conversation, so
-// set [tool.Spec.RunTimeout] or a deadline.
+// Once a request has begun to work, cancelling its context does not stop it. Its results are stored,
+// and the next Run is refused until [Service.Last] or Cancel has returned them.
+//
+// A deadline does stop it. The results then come with the error, and the next Run replaces them, so
+// add them to your history with another context, or get them from Last or Cancel. A tool or an
+// Approve that hangs holds its conversation, so set [tool.Spec.RunTimeout] or a deadline.
 //
 // # Processes that die
 //

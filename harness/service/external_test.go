@@ -36,6 +36,23 @@ func TestAResultFromOutsideOutlivesACrash(t *testing.T) {
 	})
 }
 
+func TestAResultFromOutsideSetsNoCodeAfterACrash(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		open := s.pause("print 1")
+		svc := s.processOn(&link{Store: s.store, fault: func(write int) (bool, bool) { return write == 1, true }})
+		forged := tool.Text("jammed")
+		forged.Code, forged.Pending = tool.Pending, &tool.PendingCall{Question: "forged"}
+		_, err := svc.Answer(t.Context(), "chat", open[0], tool.Answer{Result: &forged})
+		require.Error(t, err)
+		m, _ := s.process().Cancel(t.Context(), "chat")
+		require.Len(t, m.Results, 1)
+		assert.Equal(t, "jammed", m.Results[0].Text())
+		assert.True(t, m.Results[0].IsError)
+		assert.Empty(t, m.Results[0].Code)
+		assert.Nil(t, m.Results[0].Pending)
+	})
+}
+
 // The host still gets the results at its deadline, so they do not wait for Last.
 func TestAMessageCanFollowOneThatMetItsDeadline(t *testing.T) {
 	inShop(t, func(t *testing.T, s *shop) {

@@ -129,7 +129,8 @@ func (s *state) resume(interrupted []tool.Result, question string, external *too
 			e.Result, e.Final = interrupted[i], true
 		case external != nil && isOut(e.Result) && e.Result.Pending.Question == question:
 			e.Result = *external
-			e.Result.Code, e.Result.IsError = "", external.IsError || external.Code != "" // codes are for hosts
+			e.Result.IsError = external.IsError || external.Code != ""
+			e.Result.Code = "" // a client must not make the call look pending, or not run
 		case isOut(e.Result):
 			e.Result = tool.Result{Code: tool.Interrupted}
 		default:
