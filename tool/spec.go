@@ -155,7 +155,7 @@ var ErrSpec = errors.New("invalid tool")
 // A Tool is a tool that models can call. It is never changed, and is safe for concurrent use.
 //
 // Send its Parameters as they are. [New] has added what providers insist on, with the same meaning:
-// each object has properties and each array items, no reference leads to the top, and a boolean
+// the top has properties and each array items, no reference leads to the top, and a boolean
 // stands for a schema only in additionalProperties and its like. Two forms of a given schema stay
 // although OpenAI and Anthropic refuse them: anyOf, oneOf or allOf at the top, and a list as items.
 type Tool struct {

@@ -74,7 +74,7 @@ func TestSchemasFollowFromTheTypes(t *testing.T) {
 	echo := newTool(t, tool.Spec[input, input]{Name: "t", Run: func(_ context.Context, in input) (input, error) { return in, nil }})
 	const properties = `"path":{"type":"string","description":"the file"},"when":{"type":"string"},"addr":{"type":"string"}`
 	assert.JSONEq(t, `{"type":"object","additionalProperties":false,"required":["path"],"properties":{`+properties+`,
-		"any":{},"tags":{"type":"object","properties":{},"additionalProperties":{"type":"integer"}},
+		"any":{},"tags":{"type":"object","additionalProperties":{"type":"integer"}},
 		"big":{"type":"integer"},"lines":{"type":"array","items":{"type":"array","items":{"type":"integer"}}}}}`, string(echo.Parameters))
 	assert.JSONEq(t, `{"type":"object","additionalProperties":false,"required":["path"],"properties":{`+properties+`,
 		"any":true,"tags":{"type":"object","additionalProperties":{"type":"integer"}},

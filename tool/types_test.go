@@ -193,7 +193,7 @@ func TestParametersKeepTheirBytes(t *testing.T) {
 		`"page":{"type":"integer"},"size":{"type":"integer"},`+
 		`"data":{"type":"string","contentEncoding":"base64"},`+
 		`"pair":{"type":"array","items":{"type":"integer","minimum":0,"maximum":255},"minItems":2,"maxItems":2},`+
-		`"lists":{"type":"object","additionalProperties":{"type":"array","items":{}},"properties":{}}},`+
+		`"lists":{"type":"object","additionalProperties":{"type":"array","items":{}}}},`+
 		`"required":["path","page","pair"],"additionalProperties":false}`, string(echo.Parameters))
 }
 

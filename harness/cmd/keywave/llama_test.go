@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -47,15 +48,16 @@ var twoCallTokens = []string{
 	"\n<tool_call>\n" + `{"name": "shell", "arguments":`, ` {"command": "wc`, ` -l a.txt"}}` + "\n</tool_call>",
 }
 
-// startLlama starts a llama.cpp server with a generated model, and returns its base URL.
-func startLlama(t *testing.T) string {
+// startLlama starts a llama.cpp server with a generated model that answers with these tokens, and
+// returns its base URL.
+func startLlama(t *testing.T, answer []string) string {
 	program := os.Getenv("KEYWAVE_LLAMA_SERVER")
 	if program == "" {
 		t.Skip("make llama installs the server and runs this test")
 	}
 	dir := t.TempDir()
 	model := filepath.Join(dir, "model.gguf")
-	require.NoError(t, os.WriteFile(model, recitingModel(chatTemplate, twoCallTokens), 0o600))
+	require.NoError(t, os.WriteFile(model, recitingModel(chatTemplate, answer), 0o600))
 
 	log, err := os.Create(filepath.Join(dir, "log"))
 	require.NoError(t, err)
@@ -94,7 +96,7 @@ var listeningLine = regexp.MustCompile(`listening on (http://127\.0\.0\.1:\d+)\s
 // This tests the protocol, not a model: the template engine, grammar, parser, stream and errors are
 // those of the real server.
 func TestLlamaServer(t *testing.T) {
-	url := startLlama(t)
+	url := startLlama(t, twoCallTokens)
 	// work runs the agent until its limit of steps, with this content in a.txt.
 	work := func(t *testing.T, content string, args ...string) (screen string, steps []*session.Step) {
 		dir := t.TempDir()
@@ -140,7 +142,7 @@ func TestLlamaServer(t *testing.T) {
 
 // The server makes a grammar of all schemas, so one that it cannot read fails every request.
 func TestLlamaReadsOddSchemas(t *testing.T) {
-	url := startLlama(t)
+	url := startLlama(t, twoCallTokens)
 	// offer sends a schema as it is, like a loop of one's own. Three tokens are the call of read.
 	offer := func(t *testing.T, schema []byte) (answer string) {
 		request := fmt.Sprintf(`{"max_tokens":3,"messages":[{"role":"user","content":"go"}],"tools":[
@@ -166,4 +168,33 @@ func TestLlamaReadsOddSchemas(t *testing.T) {
 		answer = offer(t, []byte(`{"type":"object","properties":{"v":{"$ref":"#"}}}`))
 		assert.Contains(t, answer, "Unsupported ref: #")
 	})
+}
+
+// The model wants to write a filter. The server's grammar decides whether it may.
+func TestLlamaFillsAnObjectOfFreeForm(t *testing.T) {
+	url := startLlama(t, []string{
+		"<tool_call>\n" + `{"name": "fi`, `nd", "arguments": {"filter": {`, `"status": "old"`, "}}}\n</tool_call>",
+	})
+	ask := func(schema []byte) (arguments string) {
+		request := fmt.Sprintf(`{"max_tokens":40,"messages":[{"role":"user","content":"go"}],"tools":[
+			{"type":"function","function":{"name":"find","parameters":%s}}]}`, schema)
+		response, err := http.Post(url+"/chat/completions", "application/json", strings.NewReader(request))
+		require.NoError(t, err)
+		defer response.Body.Close()
+		body, err := io.ReadAll(response.Body)
+		require.NoError(t, err)
+		calls, err := tool.ParseCalls(body)
+		require.NoError(t, err)
+		require.Len(t, calls, 1, "%s", body)
+		return calls[0].Arguments
+	}
+	const schema = `{"type":"object","properties":{"filter":{"type":"object"%s}},"required":["filter"]}`
+	find, err := tool.New(tool.Spec[json.RawMessage, string]{
+		Name: "find", Parameters: fmt.Appendf(nil, schema, ""), External: true,
+	})
+	require.NoError(t, err)
+	assert.JSONEq(t, `{"filter":{"status":"old"}}`, ask(find.Parameters))
+
+	control := ask(fmt.Appendf(nil, schema, `,"properties":{}`))
+	assert.NotContains(t, control, "status")
 }

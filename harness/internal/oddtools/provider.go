@@ -180,6 +180,10 @@ func checkSchema(t *testing.T, c Case, sent json.RawMessage) {
 	for _, text := range c.shown {
 		assert.Contains(t, string(sent), text)
 	}
+	for _, inner := range parseSchema(sent).flat()[1:] {
+		isClosed := string(inner["properties"]) == "{}" && !inner.has("additionalProperties")
+		assert.False(t, isClosed, "a grammar allows only {} for an object in %s", sent)
+	}
 	compiled, err := parseSchema(sent).compile()
 	require.NoError(t, err)
 	arguments, err := jsonschema.UnmarshalJSON(strings.NewReader(c.arguments))

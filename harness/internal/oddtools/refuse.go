@@ -20,10 +20,11 @@ func refuseOpenAI(r request) string {
 	if !top.is("object") || top.has("anyOf", "oneOf", "allOf", "enum", "const", "not") { // error
 		return "want an object without anyOf or the like at the top level"
 	}
+	if !top.has("properties") { // error
+		return "an object has no properties"
+	}
 	for _, s := range top.flat() {
 		switch {
-		case s.is("object") && !s.has("properties"): // error
-			return "an object has no properties"
 		case s.is("array") && parseSchema(s["items"]) == nil: // error
 			return "the items of an array are missing, or are no object"
 		case s == nil || string(s["$ref"]) == `"#"`: // llama.cpp: see make llama

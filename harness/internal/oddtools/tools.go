@@ -62,6 +62,7 @@ var Schemas = []Case{
 
 	// As MCP servers send them.
 	given("object without properties", checked, `{"a":1}`, `{"type":"object"}`),
+	given("object of free form", checked, `{"v":{"a":1}}`, object+`{"v":{"type":"object"}}}`),
 	given("array without items", checked, `{"v":[1]}`, object+`{"v":{"type":["array","null"]}}}`),
 	given("true as a property", checked, `{"v":1}`, object+`{"v":true}}`),
 	given("false as a property", checked, `{}`, object+`{"v":false}}`),

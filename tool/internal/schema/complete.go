@@ -11,17 +11,17 @@ import (
 )
 
 // Complete returns the schema of an object in a form that providers accept, with the same meaning.
-// OpenAI wants properties for an object and items for an array. Ollama, llama.cpp and older MCP
+// OpenAI wants properties at the top and items for an array. Ollama, llama.cpp and older MCP
 // clients cannot read a boolean as a schema, and llama.cpp refuses a reference to the top.
+//
+// An object below the top gets no properties. A validator would accept the same values, but models
+// and grammars take an empty list of properties to mean that the object must be empty.
 //
 // schema is valid JSON without white space. What needs no change keeps its bytes.
 func Complete(schema json.RawMessage) json.RawMessage {
 	// Where this keyword stands, items would take over the elements that it decides about.
 	mayAddItems := !bytes.Contains(schema, []byte(`"unevaluatedItems":`))
 	completed := editor(func(s *object) {
-		if s.hasType("object") {
-			s.add("properties", "{}")
-		}
 		if s.hasType("array") && mayAddItems {
 			s.add("items", "{}")
 		}
@@ -34,9 +34,14 @@ func WithoutBooleans(schema json.RawMessage) json.RawMessage {
 	return editor(func(*object) {}).schema(schema, 0)
 }
 
-// asObject says that arguments are an object, if their schema leaves that open.
+// asObject says that arguments are an object with properties, if their schema leaves that open.
 func asObject(schema json.RawMessage) json.RawMessage {
-	return editObject(withoutBoolean(schema), func(s *object) { s.add("type", `"object"`) })
+	return editObject(withoutBoolean(schema), func(s *object) {
+		s.add("type", `"object"`)
+		if s.hasType("object") {
+			s.add("properties", "{}")
+		}
+	})
 }
 
 func withoutBoolean(schema json.RawMessage) json.RawMessage {

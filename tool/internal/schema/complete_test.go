@@ -18,7 +18,7 @@ func TestCompleteAddsWhatProvidersInsistOn(t *testing.T) {
 		`{"type":"object","properties":{"z":true,"no":false,"a":{"type":["null","array"]}}}`: `{"type":"object",` +
 			`"properties":{"z":{},"no":{"not":{}},"a":{"type":["null","array"],"items":{}}}}`,
 		`{"type":"object","properties":{"a":{"anyOf":[{"type":"object"},true]}},"additionalProperties":{"items":true}}`: `{"type":"object",` +
-			`"properties":{"a":{"anyOf":[{"type":"object","properties":{}},{}]}},"additionalProperties":{"items":{}}}`,
+			`"properties":{"a":{"anyOf":[{"type":"object"},{}]}},"additionalProperties":{"items":{}}}`,
 		`{"$id":"a:b","type":"object","properties":{"top":{"$ref":"#"}}}`: `{"$id":"a:b","type":"object",` +
 			`"properties":{"top":{"$ref":"#/$defs/top_"}},` +
 			`"$defs":{"top_":{"type":"object","properties":{"top":{"$ref":"#/$defs/top_"}}}}}`,
@@ -31,6 +31,7 @@ func TestCompleteKeepsTheBytesOfOtherSchemas(t *testing.T) {
 	for _, given := range []string{
 		`{"properties":{"\u003c":{"type":"number","maximum":1.50e3}},"type":"object","additionalProperties":true}`,
 		`{"type":"object","properties":{"type":{"default":{"type":"array","$ref":"#"},"enum":[true]}}}`,
+		`{"type":"object","properties":{"filter":{"type":"object"},"rows":{"type":"array","items":{"type":"object"}}}}`,
 		`{"type":"object","properties":{"a":{"$id":"a:b","properties":{"b":{"$ref":"#"}}}}}`,
 	} {
 		assert.Equal(t, given, string(Complete(json.RawMessage(given))))
