@@ -15,6 +15,13 @@ var (
 
 	// rewind matches what takes the cursor back within a line, or back to the line just ended.
 	rewind = regexp.MustCompile(`\r+|\x08+|\x1b\[[01]?G|\r?\n\x1b\[1?A`)
+
+	// frameBelow matches a frame in a lower row, from which the cursor returns. That is how tqdm
+	// draws nested and parallel bars.
+	frameBelow = regexp.MustCompile(`\n+\r[^\n\x1b]*(\x1b\[A)+`)
+
+	// blanked matches the frames of a line up to the spaces with which its program erases them.
+	blanked = regexp.MustCompile(`(?s)^.*\r {8,}\r`)
 )
 
 // minFrames is how many frames a redrawn line has at least. paste can join a few CRLF files.
@@ -59,6 +66,22 @@ func mayBeRecords(line string) bool {
 	return endsWithCR && strings.TrimSpace(last) != ""
 }
 
+// withoutErased leaves out the frames that their program has erased or drawn below the cursor,
+// however few a line has. Data could look the same, so it is for an output that must be cut anyway.
+func withoutErased(text string) string {
+	text = frameBelow.ReplaceAllStringFunc(text, func(frame string) string {
+		down, up := strings.Count(frame, "\n"), strings.Count(frame, "\x1b")
+		return strings.Repeat("\n", max(0, down-up))
+	})
+	return mapLines(text, func(line string) string {
+		mayBeWholeFile := len(line) > maxEnd && mayBeRecords(line)
+		if mayBeWholeFile { // one of its rows can be blank
+			return line
+		}
+		return withoutEarlierFrames(blanked.ReplaceAllLiteralString(line, ""))
+	})
+}
+
 // clipFrames leaves out the middle of each line with many CRs, so that these do not crowd out the
 // others. It is for an output that must be cut anyway.
 func clipFrames(text string) string {
@@ -72,11 +95,15 @@ func clipFrames(text string) string {
 			room -= len(line)
 		}
 	}
+	share := min(max(least, room/2/max(1, count)), most)
 	return mapLines(text, func(line string) string {
 		if !hasFrames(line) {
 			return line
 		}
-		return excerpt{head: line}.within(min(max(least, room/2/max(1, count)), most))
+		// The text behind the last frame is often a message, so it stays whole.
+		lastFrameEnd := strings.LastIndexByte(strings.TrimRight(line, "\r\n"), '\r')
+		message := min(len(line)-lastFrameEnd, most)
+		return excerpt{head: line}.keep(share, max(share, message))
 	})
 }
 

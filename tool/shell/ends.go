@@ -48,16 +48,19 @@ func (e excerpt) size() int { return len(e.head) + e.left + len(e.tail) }
 func (e excerpt) edit(f func(string) string) excerpt { return excerpt{f(e.head), e.left, f(e.tail)} }
 
 // within returns valid text with at most n bytes of each end.
-func (e excerpt) within(n int) string {
-	if e.left == 0 && len(e.head) <= 2*n {
+func (e excerpt) within(n int) string { return e.keep(n, n) }
+
+// keep returns valid text with at most so many of the first and of the last bytes.
+func (e excerpt) keep(first, last int) string {
+	if e.left == 0 && len(e.head) <= first+last {
 		return strings.ToValidUTF8(e.head, "\uFFFD")
 	}
 	head, tail := e.head, e.tail
 	if e.left == 0 {
 		tail = head
 	}
-	head = head[:min(n, len(head))]
-	tail = tail[max(0, len(tail)-n):]
+	head = head[:min(first, len(head))]
+	tail = tail[max(0, len(tail)-last):]
 	joined, _ := clip.Join(head, e.size()-len(head)-len(tail), tail)
 	return strings.ToValidUTF8(joined, "\uFFFD")
 }

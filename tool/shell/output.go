@@ -81,6 +81,9 @@ func (c *capture) result() (value, condensed string) {
 	printed := c.excerpt()
 	short := printed.edit(condense)
 	if short.size() > 2*maxEnd {
+		short = short.edit(withoutErased)
+	}
+	if short.size() > 2*maxEnd {
 		short = short.edit(clipFrames)
 	}
 	hidden := printed.size() - short.size()
