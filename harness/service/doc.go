@@ -53,9 +53,10 @@
 //
 // # Outages of the store
 //
-// A read or a write that fails is repeated for 15 seconds. If the start of a call cannot be stored by
-// then, no more calls start. A request tries to store its results for 5 minutes, even beyond its
-// deadline. They count unless another request has taken it for dead first.
+// A read or a write that fails is repeated for 15 seconds, with pauses that grow to 2 seconds. If the
+// start of a call cannot be stored by then, no more calls start. A request tries to store its results
+// for 5 minutes, even beyond its deadline. They count unless another request has taken it for dead
+// first.
 //
 // # The stored form
 //

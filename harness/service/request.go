@@ -15,6 +15,7 @@ const (
 	leaseTime     = 15 * time.Second
 	renewInterval = leaseTime / 3 // also bounds one attempt to write
 	pollInterval  = 100 * time.Millisecond
+	maxPause      = 2 * time.Second // between two attempts; short beside the lease
 
 	// outageTime is how long a request tries to store its results, which nobody else has. That can
 	// outlast its lease, because the version keeps a late write from replacing a newer one.
@@ -186,16 +187,23 @@ func (r *request) writePatiently(ctx context.Context) error {
 	return retry(ctx, leaseTime, func() error { return r.write(ctx) })
 }
 
-// retry repeats an attempt for as long as the store fails it, but not beyond the limit or the end of ctx.
+// retry repeats an attempt for as long as the store fails it, but not beyond the limit or the end
+// of ctx. The pauses grow with the outage, because more load keeps a store from recovering.
 func retry(ctx context.Context, limit time.Duration, attempt func() error) error {
-	giveUp := time.Now().Add(limit)
+	start := time.Now()
 	for {
 		err := attempt()
 		isFinal := err == nil || errors.Is(err, errTaken) || errors.Is(err, errUnreadable)
-		if isFinal || ctx.Err() != nil || time.Now().After(giveUp) {
+		outage := time.Since(start)
+		if isFinal || outage >= limit {
 			return err
 		}
-		time.Sleep(pollInterval)
+		pause := min(max(pollInterval, outage/5), maxPause)
+		select {
+		case <-time.After(min(pause, limit-outage)): // the last attempt comes at the limit
+		case <-ctx.Done():
+			return err
+		}
 	}
 }
 

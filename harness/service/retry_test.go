@@ -1,0 +1,64 @@
+package service_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/keywave-go/keywave/harness/service"
+)
+
+// A downStore fails every read, and counts them.
+type downStore struct {
+	service.Store
+	reads int
+}
+
+func (d *downStore) Load(context.Context, string, string) ([]byte, int64, error) {
+	d.reads++
+	return nil, 0, errOutage
+}
+
+func TestAStoreThatIsDownGetsFewReadsFor15Seconds(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		store, start := &downStore{Store: s.store}, time.Now()
+		_, err := s.processOn(store).Questions(t.Context(), "chat")
+		assert.ErrorIs(t, err, errOutage)
+		assert.Equal(t, 15*time.Second, time.Since(start))
+		assert.Less(t, store.reads, 30)
+	})
+}
+
+func TestAPauseBetweenReadsEndsAtTheDeadline(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		ctx, cancel := context.WithTimeout(t.Context(), 4*time.Second)
+		defer cancel()
+		start := time.Now()
+		_, err := s.processOn(&downStore{Store: s.store}).Questions(ctx, "chat")
+		assert.ErrorIs(t, err, errOutage)
+		assert.Equal(t, 4*time.Second, time.Since(start))
+	})
+}
+
+func TestResultsThatTheStoreRefusesAreTriedSeldomFor5Minutes(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		store := &link{Store: s.store, fault: func(write int) (bool, bool) { return write <= 2, true }}
+		start := time.Now()
+		_, err := s.processOn(store).Run(t.Context(), "chat", calls("close 0"))
+		assert.ErrorIs(t, err, errOutage)
+		assert.Equal(t, 5*time.Minute, time.Since(start))
+		assert.Less(t, store.writes, 200)
+	})
+}
+
+func TestAnUnreadableConversationIsRefusedAtOnce(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		s.plant([]byte("{"))
+		start := time.Now()
+		_, err := s.process().Questions(t.Context(), "chat")
+		assert.ErrorContains(t, err, "cannot be read")
+		assert.Zero(t, time.Since(start))
+	})
+}
