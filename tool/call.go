@@ -22,8 +22,8 @@ type Call struct {
 	Name      string `json:"name"`
 	Arguments string `json:"arguments"` // a JSON object, as the model wrote it; empty means {}
 
-	// CutOff says that the provider stopped before the call was complete. Such a call is not run, even if its arguments look
-	// whole.
+	// CutOff says that the provider stopped before the call was complete, or has withdrawn it with
+	// a refusal. Such a call is not run, even if its arguments look whole.
 	CutOff bool `json:"cutOff,omitempty"`
 }
 
@@ -37,8 +37,13 @@ const maxCalls = 100_000
 // response of Gemini, of Bedrock's Converse or of Ollama's own API. It also reads keywave's own
 // form, {"calls": [{"id": …, "name": …, "arguments": …}]}.
 //
-// Pass the whole response: only there a provider says that it has cut off the last call. If it gives a reason that is not
-// known, the call counts as cut off. Wrong arguments are not an error here, but the result of their call.
+// Pass the whole response, because only that says why the model has stopped. After a limit of
+// tokens, or a reason that is not known, the last call is marked as [Call.CutOff] and the complete
+// calls before it still run. After a refusal or a content filter, the provider has withdrawn the
+// whole message, so all its calls are marked. Calls before a "fallback" block of Anthropic are left
+// out, because its SDK removes them from the conversation too.
+//
+// Wrong arguments are not an error here. They become the result of their call.
 //
 // A stream can end between the name of a call and its arguments. So if a chat completion, its
 // message or an Anthropic message gives no reason for its end, a call without arguments counts as
@@ -63,6 +68,7 @@ func ParseCalls(response []byte) ([]Call, error) {
 type parser struct {
 	calls []Call
 	cause string // of a failure, in the words of the provider
+	code  string // of a failure, if the provider gives one beside the reason for the end
 
 	// bare has the indexes of calls that look as they do in a stream before their arguments come.
 	bare []int
@@ -88,6 +94,7 @@ func (p *parser) response(v jsontext.Value) error {
 		return p.own(calls)
 	}
 	p.cause = cmp.Or(textAt(o["error"], "message"), textAt(o["error"]))
+	p.code = cmp.Or(textAt(o["error"], "code"), textAt(o["incomplete_details"], "reason"))
 	ended, err := p.provider(o)
 	if err != nil {
 		return err
@@ -168,8 +175,9 @@ func (p *parser) end(reason string) error {
 		why := strings.Trim(reason+": "+p.cause, ": ")
 		return fmt.Errorf("the provider has not completed the response: %s", clip.Shorten(why, 300))
 	}
+	isWithdrawn := withdrawn.MatchString(reason) || withdrawn.MatchString(p.code)
 	for i, c := range p.calls { // some servers write several calls at once
-		if i == len(p.calls)-1 || !jsontext.Value(c.Arguments).IsValid(rawjson.Lenient...) {
+		if isWithdrawn || i == len(p.calls)-1 || !jsontext.Value(c.Arguments).IsValid(rawjson.Lenient...) {
 			p.calls[i].CutOff = true
 		}
 	}
@@ -184,8 +192,11 @@ var complete = []string{
 
 // failed matches the reasons of responses that have failed, are not finished, or were filtered.
 var failed = regexp.MustCompile(`(?i)fail|error|malformed|unexpected|missing|too_many|insufficient|` +
-	`abort|cancel|queued|in_progress|other$|disabled|^language$|` +
-	`filter|safety|refusal|guardrail|recitation|blocklist|prohibited|spii|armor|escalation`)
+	`abort|cancel|queued|in_progress|other$|disabled|^language$|` + withdrawn.String())
+
+// withdrawn matches the reasons and error codes of a refusal or a content filter.
+var withdrawn = regexp.MustCompile(`(?i)filter|safety|refusal|guardrail|recitation|blocklist|` +
+	`prohibited|spii|armor|escalation|sensitive|policy`)
 
 // own reads keywave's own form. It refuses unknown names, because with a misspelt name the arguments would be missing.
 func (p *parser) own(calls jsontext.Value) error {
@@ -207,6 +218,7 @@ func (p *parser) choices(v jsontext.Value) (ended jsontext.Value, err error) {
 			return errors.New("there is more than one choice: pass the message of one")
 		}
 		ended, p.cause = choice["finish_reason"], cmp.Or(p.cause, textAt(choice["error"], "message"))
+		p.code = cmp.Or(p.code, textAt(choice["error"], "code"))
 		o, err := members(choice["message"])
 		if err != nil {
 			return err
@@ -351,6 +363,8 @@ func (p *parser) items(v jsontext.Value) error {
 			return errors.Join(err, p.add(o["call_id"], o["name"], o["arguments"], status != "" && !slices.Contains(complete, status)))
 		case kind == "tool_use":
 			return p.add(o["id"], o["name"], o["input"], false)
+		case kind == "fallback": // the model before it has refused, and another one starts again
+			p.calls, p.bare = p.calls[:0], nil
 		case kind == "custom_tool_call", kind == "custom":
 			return errNotFunction
 		case slices.Contains(hosted, kind), textAt(o["execution"]) == "server", answered[textAt(o["call_id"])]:

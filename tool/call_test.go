@@ -234,6 +234,43 @@ func TestParseCallsDoesNotHideAFailure(t *testing.T) {
 	}
 }
 
+func TestParseCallsMarksEveryCallOfAWithdrawnResponse(t *testing.T) {
+	twice := func(call string) string { return "[" + call + "," + call + "]" }
+	chat := `{"tool_calls":` + twice(`{"function":{"name":"a","arguments":"{}"}}`) + `}`
+	items := twice(`{"type":"function_call","name":"a","arguments":"{}","status":"completed"}`)
+	for _, c := range []struct{ form, withdrawn, limit string }{
+		{`{"role":"assistant","stop_reason":%q,"content":` + twice(`{"type":"tool_use","name":"a","input":{}}`) + `}`,
+			"refusal", "max_tokens"},
+		{`{"choices":[{"finish_reason":%q,"message":` + chat + `}]}`, "content_filter", "length"},
+		{`{"choices":[{"finish_reason":%q,"message":` + chat + `}]}`, "sensitive", "length"},
+		{`{"choices":[{"finish_reason":"error","error":{"code":%q},"message":` + chat + `}]}`, "content_filter", "timeout"},
+		{`{"status":"incomplete","incomplete_details":{"reason":%q},"output":` + items + `}`,
+			"content_filter", "max_output_tokens"},
+		{`{"status":"failed","error":{"code":%q,"message":"No."},"output":` + items + `}`, "bio_policy", "server_error"},
+		{`{"candidates":[{"finishReason":%q,"content":{"parts":` + twice(`{"functionCall":{"name":"a","args":{}}}`) + `}}]}`,
+			"PROHIBITED_CONTENT", "MAX_TOKENS"},
+		{`{"stopReason":%q,"output":{"message":{"content":` + twice(`{"toolUse":{"name":"a","input":{}}}`) + `}}}`,
+			"guardrail_intervened", "max_tokens"},
+	} {
+		for reason, firstIsCutOff := range map[string]bool{c.withdrawn: true, c.limit: false} {
+			calls, err := tool.ParseCalls(fmt.Appendf(nil, c.form, reason))
+			require.NoError(t, err, reason)
+			require.Len(t, calls, 2, reason)
+			assert.Equal(t, firstIsCutOff, calls[0].CutOff, reason)
+			assert.True(t, calls[1].CutOff, reason)
+		}
+	}
+}
+
+func TestParseCallsLeavesOutCallsBeforeAFallback(t *testing.T) {
+	calls, err := tool.ParseCalls([]byte(`{"role":"assistant","stop_reason":"tool_use","content":[
+		{"type":"tool_use","id":"a","name":"send","input":{}},{"type":"fallback"},
+		{"type":"tool_use","id":"b","name":"send","input":{}},{"type":"fallback"},
+		{"type":"tool_use","id":"c","name":"send","input":{}}]}`))
+	require.NoError(t, err)
+	assert.Equal(t, []tool.Call{{ID: "c", Name: "send", Arguments: "{}"}}, calls)
+}
+
 // asMessage writes calls in keywave's own form.
 func asMessage(t require.TestingT, calls []tool.Call) []byte {
 	data, err := json.Marshal(map[string]any{"calls": calls})

@@ -141,3 +141,30 @@ func TestTheMessagesOfAResponseStayApart(t *testing.T) {
 		assert.Equal(t, m.Text(), streamed)
 	}
 }
+
+func TestNoCallOfAWithdrawnAnswerRuns(t *testing.T) {
+	first, second := pieceEvent(0, "a", "f", "{}"), pieceEvent(1, "b", "f", "{}")
+	chat := func(last string) http.HandlerFunc { return events(saysHi, first, second, last) }
+	incomplete := func(reason string) http.HandlerFunc {
+		const call = `{"type":"function_call","call_id":"a","name":"f","arguments":"{}"}`
+		return whole(200, `{"status":"incomplete","incomplete_details":{"reason":"`+reason+`"},`+
+			`"output":[`+call+`,`+call+`]}`)
+	}
+	for name, c := range map[string]struct {
+		server    http.HandlerFunc
+		withdrawn bool
+	}{
+		"filter":            {chat(`{"choices":[{"finish_reason":"content_filter"}]}`), true},
+		"filter as error":   {chat(`{"error":{"code":"content_filter","message":"No."}}`), true},
+		"filter, Responses": {incomplete("content_filter"), true},
+		"limit":             {chat(`{"choices":[{"finish_reason":"length"}]}`), false},
+		"other error":       {chat(`{"error":{"code":"timeout","message":"Late."}}`), false},
+		"limit, Responses":  {incomplete("max_output_tokens"), false},
+	} {
+		m, _, err := ask(t, c.server)
+		require.NoError(t, err, name)
+		require.Len(t, m.Calls, 2, name)
+		assert.Equal(t, c.withdrawn, m.Calls[0].CutOff, name)
+		assert.True(t, m.Calls[1].CutOff, name)
+	}
+}

@@ -52,6 +52,15 @@ func isUnexplained(err error) bool {
 	return meaning == plainRefusal
 }
 
+// codeOf returns the code in an error of the server, or "".
+func codeOf(err error) string {
+	s, ok := errors.AsType[*serverError](err)
+	if !ok {
+		return ""
+	}
+	return s.member("code")
+}
+
 // kindOf returns the exported error that applies, or nil.
 func kindOf(err error) error {
 	if s, ok := errors.AsType[*serverError](err); ok {

@@ -3,6 +3,7 @@ package openai
 import (
 	"cmp"
 	"encoding/json"
+	"strings"
 
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
@@ -42,8 +43,8 @@ func (a *answer) judgeCalls(cutOff bool) ([]tool.Call, error) {
 	if a.severalChoices {
 		messages = append(messages, object{})
 	}
-	reason := a.reason
-	if cutOff {
+	reason := strings.TrimSpace(a.reason + " " + a.errorCode)
+	if cutOff && len(a.calls) == 0 {
 		reason = "length" // a harness.Model reports no error for an early end, whatever its cause
 	}
 	calls, err := parseCompletion(reason, messages...)

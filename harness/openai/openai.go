@@ -30,8 +30,8 @@
 //   - As a last try, the ids of calls are sent as nine letters or digits, as Mistral's models
 //     demand. The log keeps the original ids.
 //
-// Schemas always get the properties and items that servers insist on. Arguments are still checked
-// against the schema of the tool.
+// Schemas are always completed as the doc of Tool in package tool describes. Arguments are still
+// checked against the schema of the tool.
 package openai
 
 import (
@@ -151,7 +151,7 @@ func (m *model) generate(ctx context.Context, r harness.Request) (session.Messag
 		}
 		pause, again := pauseAfter(err, attempt)
 		if a.text.Len() > 0 || !again && len(a.calls) > 0 {
-			a.reason = m.describe(err)
+			a.reason, a.errorCode = m.describe(err), codeOf(err)
 			return m.message(&a) // it counts as cut off
 		}
 		if next := m.workAround(err, r, w, body); next != w {

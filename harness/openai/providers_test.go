@@ -174,6 +174,9 @@ func TestARefusedRequestIsChanged(t *testing.T) {
 		{Chat, "Unexpected role 'user' after role 'tool'", `"a"},{"content":"Hello"`, "I have the results.", true},
 		{Chat, "property 'reasoning' is unsupported", "Hm", "", true},
 		{Chat, "must not have 'oneOf'/'anyOf' at the top level", `"oneOf":`, `"properties":{"k":{"anyOf":[{"const":1},{"const":2}]}}`, true},
+		{Chat, "messages.1.content.0: Invalid `signature` in `thinking` block.", "Hm", "", false},
+		{Chat, "messages.1.content.0: Invalid `data` in `redacted_thinking` block", "Hm", "", false},
+		{Chat, "The block is bound to a different conversation.", "Hm", "", false},
 		{Responses, "Encrypted content is not supported with this model.", "include", "", true},
 		{Responses, "The encrypted content could not be verified.", "abc", "", false},
 	} {

@@ -32,6 +32,8 @@ type answer struct {
 	latest map[label]*call
 	usage  session.Usage
 
+	errorCode string // of an error that has ended the message; it can name a content filter
+
 	thoughts
 	deltas    bool              // the server has sent one
 	whole     delta             // see keepWhole

@@ -40,7 +40,9 @@ var refusals = []struct {
 	{emptyReasoning, true, "with empty reasoning", regexp.MustCompile(
 		`(?i)reasoning_content.{0,40}(passed back|is missing)|missing .?reasoning_content`)},
 	{noEncryption, true, "without encrypted reasoning", regexp.MustCompile(`(?i)encrypted.content.*not supported`)},
-	{noReasoning, false, "without earlier reasoning", regexp.MustCompile(`(?i)encrypted.content|'rs_|'reasoning' item`)},
+	{noReasoning, false, "without earlier reasoning", regexp.MustCompile(
+		`(?i)encrypted.content|'rs_|'reasoning' item|` +
+			`(signature|data). in .(redacted_)?thinking|bound to a different conversation`)},
 	{noReasoning, true, "without earlier reasoning", regexp.MustCompile(
 		`(?i)(reasoning|reasoning_content|thought_signature)\b.{0,40}(unsupported|not (permitted|allowed))|` +
 			`(extra_forbidden|extra inputs|unknown name).{0,100}(reasoning|reasoning_content|thought_signature)\b`)},
