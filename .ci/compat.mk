@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat ec5179ff2da95297c9e98162c09233f059e9e9af $(MODULES)
+	.ci/compat 485cfb800dcb06b2a374c01cc7d68050b919eaa2 $(MODULES)

@@ -13,7 +13,8 @@
 // A server on go-sdk announces a change some milliseconds late, so a quick answer can come first.
 //
 // The model reads the content of a result. It also reads the structured result, as far as the content
-// lacks its values. Long base64 in that is left out.
+// lacks its values. So if the content shows the same data in another format, such as rounded
+// numbers, the model gets both. Long base64 in a structured result is left out.
 //
 // # Which calls overlap
 //

@@ -63,10 +63,14 @@ func TestToolsThatACallAnnouncesAreThereWithItsResult(t *testing.T) {
 		}
 		tools, _, err := start(t, mcp.Server{Name: "s", Transport: s.transport})
 		require.NoError(t, err)
-		require.Equal(t, "done", run(t, tools, "s__toggle"))
-		assert.Equal(t, []string{"s__toggle", "s__unlocked"}, names(tools))
-		require.Equal(t, "done", run(t, tools, "s__toggle"))
-		assert.Equal(t, []string{"s__toggle"}, names(tools))
+		// Each round has two changes in a row. They must not add up to a list that changes without end.
+		for range 30 {
+			require.Equal(t, "done", run(t, tools, "s__toggle"))
+			assert.Equal(t, []string{"s__toggle", "s__unlocked"}, names(tools))
+			require.Equal(t, "done", run(t, tools, "s__toggle"))
+			assert.Equal(t, []string{"s__toggle"}, names(tools))
+			time.Sleep(time.Minute)
+		}
 	})
 }
 
