@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -225,6 +226,11 @@ func TestT17ACrashHidesNoCallThatWasHandedOut(t *testing.T) {
 		restarted := &logged{shop: s, log: openLog(t, &records{all: store.all})}
 		for i, r := range restarted.end() {
 			ran := slices.Contains(s.ran, "north: "+calls[i])
+			// The crash can also come after the log has the beginning of a call, and before its work.
+			restarted.log.View(func(v *session.View) {
+				c := v.Call(fmt.Sprint("1.1.", i+1))
+				ran = ran || r.Code == tool.Interrupted && (c.External || !c.Started.IsZero())
+			})
 			require.Equal(t, ran, r.Code.MayHaveRun(), "%s is %q after %d records", calls[i], r.Code, n)
 		}
 	}

@@ -48,16 +48,17 @@ func (j *job) Approve(ctx context.Context) bool {
 	return ok
 }
 
-// awaitAnswers gets the approval of the call and, if it is external, its result.
+// awaitAnswers gets the approval of the call and, if it is external, its result. It reports whether
+// the lane must run a body.
 func (j *job) awaitAnswers(ctx context.Context) (ok bool, err error) {
 	if !j.cleared {
 		ok, err = j.ask(ctx)
-		if !ok || !j.lacksResult() {
+		if !ok || !j.isExternal() {
 			return ok, err
 		}
 	}
 	if j.approved == nil {
-		return j.handOut(ctx)
+		return false, j.handOut(ctx)
 	}
 	// The answer can have taken long, and the lane would check again only after the work was done.
 	var ask *Question
@@ -73,7 +74,7 @@ func (j *job) awaitAnswers(ctx context.Context) (ok bool, err error) {
 		j.refuse(Denied, needsApprovalNow)
 		return false, nil
 	}
-	return j.handOut(ctx)
+	return false, j.handOut(ctx)
 }
 
 // startAsking runs the stopwatches of the lane and of those above it, until stop is called.

@@ -46,7 +46,7 @@ const needsApprovalNow = "it needs approval now; call it again"
 
 // proceed is the decision for a call that may run. An external one first waits for its result.
 func (j *job) proceed(ctx context.Context) (exec.Decision, error) {
-	if !j.lacksResult() {
+	if !j.isExternal() {
 		return exec.Proceed, nil
 	}
 	j.cleared = true
@@ -66,6 +66,7 @@ func (j *job) decide(ctx context.Context) (ask *Question, refusal *Result) {
 		return j.deny(NotRun, j.blamePause())
 	}
 	if j.followsPending() {
+		j.turn.postpone() // it may yet be asked about, and a rejection would apply to later calls
 		return j.deny(Pending, nil)
 	}
 	if j.call.invalid() { // its tool can be missing only for now

@@ -26,7 +26,10 @@ func (j *job) changes() bool {
 	if j.call.Tool != nil && j.call.Tool.readOnly {
 		return false
 	}
-	c := j.call.Class
+	return mayWrite(j.call.Class)
+}
+
+func mayWrite(c plan.Call) bool {
 	writes := func(c plan.Claim) bool { return c.Access != plan.Read }
 	return c.Exclusive() || c.MakesCalls || slices.ContainsFunc(c.Claims, writes)
 }

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
@@ -14,44 +16,83 @@ import (
 )
 
 // An external call is a question whose answer is its result. The lane waits for it as for an
-// approval, so it keeps its place and holds no claims. It has no body.
+// approval, so it keeps its place and holds no claims. It has no body, and the lane never runs it:
+// that would make a result that has already arrived wait for claims and for a permit.
 //
 // Once the call is out, the work may be done. Nothing that decides whether a call may run is asked
 // again, and no result says that nothing was done.
 
-// lacksResult reports whether the call is an external one whose result is still to be taken.
-func (j *job) lacksResult() bool {
-	isExternal := j.out.Load() || j.call.Tool != nil && j.call.Tool.external
-	return isExternal && !j.hasResult
+// An outFlag says whether a call is out. The goroutine of Approve hands the call out, and the driver
+// can abandon that goroutine and settle the call at the same moment. Only one of them can win.
+type outFlag struct{ state atomic.Int32 }
+
+const (
+	notYetOut int32 = iota
+	isOut
+	neverOut
+)
+
+// Load reports whether the call is out, so that its work may be done.
+func (f *outFlag) Load() bool { return f.state.Load() == isOut }
+
+// begin marks the call as out, unless it has been settled.
+func (f *outFlag) begin() bool { return f.state.CompareAndSwap(notYetOut, isOut) }
+
+// prevent makes sure that a call that is not out yet never will be.
+func (f *outFlag) prevent() { f.state.CompareAndSwap(notYetOut, neverOut) }
+
+// takeBack is for an answer that says that nothing was done.
+func (f *outFlag) takeBack() { f.state.Store(neverOut) }
+
+// isExternal also holds for a call that is out and whose tool has been removed or replaced since.
+func (j *job) isExternal() bool {
+	return j.out.Load() || j.call.Tool != nil && j.call.Tool.External
 }
 
 // handOut gets the result of an external call. Without one, it notes why. An error comes from the
 // observer.
-func (j *job) handOut(ctx context.Context) (ok bool, err error) {
+func (j *job) handOut(ctx context.Context) error {
 	stop := j.startAsking()
 	defer stop()
-	wasOut := j.out.Load()
-	if !wasOut {
+	if !j.out.Load() {
 		if err := j.askForResult(ctx); err != nil {
-			return false, err
+			return err
 		}
 	}
 	if !j.asked.External || j.asked.Answer == nil {
-		return false, nil
+		return nil
 	}
 	q, a := j.lastQuestion(), *j.asked.Answer
 	if err := j.observe(ctx, Event{Stage: Answered, Ask: q, Answer: &a}); err != nil {
-		return false, err
+		return err
 	}
 	if a.Result == nil {
-		j.out.Store(false)
+		j.out.takeBack()
 		j.refused.Store(new(j.asked.rejection(j.name)))
-		return false, nil
 	}
-	j.hasResult = true
-	// The lane must run the call, so that it repeats the look-ups that the work has outdated. But in a
-	// resumption they came after the work, and the result need not wait for any claims.
-	return !wasOut, nil
+	return nil
+}
+
+// noteOutsideWork records what a settled call may have changed elsewhere. The lane repeats look-ups
+// only after calls that it has run, so [job.missesOutsideWork] does that for external ones.
+func (j *job) noteOutsideWork() {
+	// In a resumption, the work was done before the first look-up.
+	if j.out.Load() && !j.wasOut && mayWrite(j.call.Class) {
+		j.lane.outsideWork = append(j.lane.outsideWork, j.call.Class)
+	}
+}
+
+// missesOutsideWork reports whether an external call may have changed the answer of the look-up
+// since this method was last called.
+func (j *job) missesOutsideWork() bool {
+	work := j.lane.outsideWork[j.seenWork:]
+	j.seenWork += len(work)
+	if j.call.bound.lookup == nil {
+		return false
+	}
+	return slices.ContainsFunc(work, func(done plan.Call) bool {
+		return done.MakesCalls || plan.Conflict(done, j.call.Class)
+	})
 }
 
 // askForResult passes the call to Approve. It does not wait for other questions, because it is not
@@ -75,7 +116,11 @@ func (j *job) askForResult(ctx context.Context) error {
 	if err := j.observe(ctx, Event{Stage: Asked, Ask: q}); err != nil {
 		return err
 	}
-	j.out.Store(true)
+	// A slow observer can outlast the grace period. The driver has then said that nothing was done.
+	goesOut := j.out.begin()
+	if !goesOut {
+		return nil
+	}
 	ctx, stop := j.withRunTimeout(ctx)
 	defer stop()
 	a, err := safely(func() (Answer, error) { return approve(ctx, *q) })
@@ -97,7 +142,8 @@ func (j *job) resumeExternal() {
 	if !j.asked.External || j.asked.rejected() {
 		return
 	}
-	j.out.Store(true)
+	j.wasOut = true
+	j.out.begin()
 	j.call.Class = j.asked.class
 	if j.asked.Answer != nil {
 		j.received.Store(j.asked.Answer.Result)
@@ -121,11 +167,26 @@ func (q askedQuestion) fit(a Answer, tool string) (Answer, error) {
 	case a.Result == nil:
 		return a, nil
 	}
-	r, err := withoutCode(*a.Result).clean(tool)
+	r, err := withoutCode(a.Result.withValueAsContent()).clean(tool)
 	if err != nil {
 		return a, fmt.Errorf("the result: %w", err)
 	}
 	return Answer{Allow: true, Result: &r}, nil
+}
+
+// withValueAsContent shows the model the Value of a result that has no Content, as it would see a
+// value that a body has returned.
+func (r Result) withValueAsContent() Result {
+	if len(r.Value) == 0 || slices.ContainsFunc(r.Content, Block.isVisible) {
+		return r
+	}
+	r.Content = []Block{{JSON: r.Value}}
+	var text *string
+	err := json.Unmarshal(r.Value, &text)
+	if err == nil && text != nil {
+		r.Content = Text(*text).Content
+	}
+	return r
 }
 
 // rejection returns the result of a call whose answer was no.

@@ -48,10 +48,11 @@ type job struct {
 
 	resumedQuestion string // the ID of the question that was open before the resumption
 
-	cleared   bool                   // an external call needs no approval, or has it
-	out       atomic.Bool            // it was handed out, also before a resumption, and not rejected
-	received  atomic.Pointer[Result] // what has come back
-	hasResult bool                   // and the observer has seen it
+	cleared  bool                   // an external call needs no approval, or has it
+	out      outFlag                // it was handed out, also before a resumption, and not rejected
+	received atomic.Pointer[Result] // what has come back
+	wasOut   bool                   // before the resumption
+	seenWork int                    // how much of [Lane.outsideWork] the look-up has seen
 
 	innerQuestions openQuestions
 	behindPause    *cause // the call because of whose sub-agent this one is skipped
@@ -80,20 +81,27 @@ func (j *job) Arguments() []byte { return j.call.Arguments }
 // Lookup implements the optional method of [exec.Job]. The lane calls it before it classifies a call
 // that has not started, so this is where the call gets its tool.
 func (j *job) Lookup(outdated bool) func(context.Context) {
-	keepsTool := j.started || j.call.bound.run != nil && lookupTool(j.lane.tools, j.call.Call.Name) == j.call.Tool
-	if !keepsTool {
-		c := *j.call
-		c.bind(j.lane.tools, j.lane.pipeline.RepairArguments)
-		if c.Tool != j.call.Tool {
-			j.setDeadline(&c)
-			j.binding = bindingOf(&c)
-		}
-		j.call = &c
-	}
+	j.bindTool()
 	if j.out.Load() {
 		return nil
 	}
-	return j.call.dueLookup(outdated)
+	missesWork := j.missesOutsideWork()
+	return j.call.dueLookup(outdated || missesWork)
+}
+
+// bindTool gives the call the tool that has its name now, unless the call has been prepared.
+func (j *job) bindTool() {
+	keepsTool := j.started || j.call.bound.run != nil && lookupTool(j.lane.tools, j.call.Call.Name) == j.call.Tool
+	if keepsTool {
+		return
+	}
+	c := *j.call
+	c.bind(j.lane.tools, j.lane.pipeline.RepairArguments)
+	if c.Tool != j.call.Tool {
+		j.setDeadline(&c)
+		j.binding = bindingOf(&c)
+	}
+	j.call = &c
 }
 
 // Classify implements [exec.Job].
@@ -141,9 +149,6 @@ func (j *job) Run(ctx context.Context) (o exec.Outcome) {
 	if err := j.observe(ctx, Event{Stage: Started}); err != nil {
 		j.lane.lane.Cancel(err)
 		return exec.Outcome{Err: &exec.NotRunError{Call: j.index, Cause: err}}
-	}
-	if j.hasResult {
-		return exec.Outcome{} // Settled takes the result
 	}
 	ctx, stop := j.withRunTimeout(ctx)
 	defer stop()
@@ -254,11 +259,13 @@ func (j *job) code(ctx context.Context, r Result, err error) Code {
 // Settled implements [exec.Job].
 func (j *job) Settled(ctx context.Context, o exec.Outcome) error {
 	j.start.Done() // if it was cancelled before Run
+	j.out.prevent()
+	if r := j.received.Load(); r != nil { // the work is done, although the lane has not run the call
+		o = exec.Outcome{Value: *r}
+		j.bindTool() // for the review: a cancelled lane settles a call without looking it up
+	}
 	if j.deadline != nil {
 		j.deadline.Stop()
-	}
-	if r := j.received.Load(); r != nil { // the work is done, whether or not the lane has run the call
-		o = exec.Outcome{Value: *r}
 	}
 	j.reporting <- struct{}{}
 	if o.Err == nil {
@@ -275,6 +282,7 @@ func (j *job) Settled(ctx context.Context, o exec.Outcome) error {
 		j.result.Pending = j.describePending()
 	} else {
 		j.unanswered = false
+		j.noteOutsideWork()
 		failed := j.noteFailure()
 		paused := j.notePause()
 		j.notePrecedent(failed, paused)

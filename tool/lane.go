@@ -115,6 +115,8 @@ type Lane struct {
 	pending  []pendingClaim // only that goroutine uses them
 	paused   []failure      // see openQuestions; only that goroutine uses them
 
+	outsideWork []plan.Call // see [job.noteOutsideWork]; only that goroutine uses it
+
 	judging chan struct{}         // is full while the policy is called
 	misfit  atomic.Pointer[error] // the first answer of Approve that was of the wrong kind
 

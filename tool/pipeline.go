@@ -184,7 +184,8 @@ type Answer struct {
 	Text    string // for the model, if the call is rejected
 
 	// Result answers a question that is External. It counts as one that the tool has returned: a Code
-	// only makes it an error, and review and budget see it.
+	// only makes it an error, and review and budget see it. If it has a Value and no Content, the
+	// model reads the Value.
 	Result *Result `json:",omitempty"`
 }
 

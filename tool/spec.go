@@ -165,11 +165,11 @@ type Tool struct {
 	Output      json.RawMessage `json:"output,omitempty"` // a JSON Schema of the value, if it follows from Out
 	EndsTurn    bool            `json:"-"`
 	MakesCalls  bool            `json:"-"`
+	External    bool            `json:"-"` // see [Spec.External]
 
 	timeout    time.Duration
 	runTimeout time.Duration
 	readOnly   bool
-	external   bool
 	schemas    []*jsonschema.Schema                     // that arguments must satisfy
 	shape      func() schema.Shape                      // of the arguments, for repairs
 	bind       func(json.RawMessage) (boundTool, error) // with arguments that satisfy them
@@ -221,7 +221,7 @@ func New[In, Out any](s Spec[In, Out]) (*Tool, error) {
 	t := &Tool{
 		Name: s.Name, Description: s.Description, Parameters: parameters,
 		EndsTurn: s.EndsTurn, MakesCalls: s.MakesCalls, readOnly: s.ReadOnly, schemas: schemas,
-		timeout: s.Timeout, runTimeout: s.RunTimeout, external: s.External,
+		timeout: s.Timeout, runTimeout: s.RunTimeout, External: s.External,
 	}
 	if out != reflect.TypeFor[Result]() {
 		t.Output = schema.Output(out)

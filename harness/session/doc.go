@@ -37,7 +37,7 @@
 //	answered   1.2.3                 and on as above
 //
 // An external call goes the same way. Its asked is saved before the call is handed out, and has
-// "external". If its result comes after a pause, it has no started.
+// "external". It has no body, so it needs no started.
 //
 // Releases without late approvals cannot read a log in which a step was resumed.
 //

@@ -161,7 +161,8 @@ func (c *conversation) assistant(s *Step) {
 		made.ID = c.unique(made.ID, call.At)
 		made.Name = refused.ReplaceAllLiteralString(made.Name, "_")
 		made.Name = cmp.Or(made.Name[:min(len(made.Name), 64)], "_")
-		if !call.Started.IsZero() && strings.HasPrefix(strings.TrimSpace(made.Arguments), `"`) {
+		hasRun := !call.Started.IsZero() || call.External
+		if hasRun && strings.HasPrefix(strings.TrimSpace(made.Arguments), `"`) {
 			// The call has run with an object that was encoded twice.
 			_ = json.Unmarshal([]byte(made.Arguments), &made.Arguments)
 		}
