@@ -94,3 +94,66 @@ func TestAnOutageKeepsFinishedResultsAndOtherQuestions(t *testing.T) {
 		assert.Equal(t, []string{"refund 2", "NOT_RUN", "INTERRUPTED", "APPROVAL_UNAVAILABLE"}, outcomes(m))
 	})
 }
+
+// crashWhileOut hands out "print 1", and lets the process die during an unrelated refund.
+func (s *shop) crashWhileOut() (question string) {
+	open := s.pause("print 1, refund 2")
+	_, err := s.diesAfter(2).Answer(context.Background(), "chat", open[1], yes)
+	require.Error(s.t, err)
+	return open[0]
+}
+
+func TestAResultThatComesAfterACrashIsKeptAndReviewed(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		question := s.crashWhileOut()
+		s.pipeline.Review = func(_ context.Context, c *tool.Invocation, r tool.Result) (tool.Result, error) {
+			return tool.Text(c.Tool.Name + ": " + r.Text()), nil
+		}
+		onlyValue := tool.Answer{Result: &tool.Result{Value: []byte(`{"page":1}`)}}
+		m, err := s.process().Answer(t.Context(), "chat", question, onlyValue)
+		require.NoError(t, err)
+		assert.Equal(t, []string{`print: {"page":1}`, "INTERRUPTED"}, outcomes(m))
+	})
+}
+
+func TestAResultIsKeptIfTheProcessDiesBeforeItsFirstPause(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		question := ""
+		s.pipeline.Approve = func(_ context.Context, q tool.Question) (tool.Answer, error) {
+			question = q.ID
+			return tool.Answer{}, tool.ErrPending
+		}
+		_, err := s.diesAfter(2).Run(t.Context(), "chat", calls("print 1"))
+		require.Error(t, err)
+		m, err := s.process().Answer(t.Context(), "chat", question, printed)
+		require.NoError(t, err)
+		assert.Equal(t, []string{"printed"}, outcomes(m))
+	})
+}
+
+func TestAResultCanBePostedAgainAfterACrash(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		open := s.pause("print 1")
+		_, err := s.diesAfter(1).Answer(t.Context(), "chat", open[0], printed)
+		require.Error(t, err)
+		m, err := s.process().Answer(t.Context(), "chat", open[0], printed)
+		require.NoError(t, err)
+		assert.Equal(t, []string{"printed"}, outcomes(m))
+	})
+}
+
+func TestAResultThatCannotBeKeptAfterACrashIsAnError(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		question, svc := s.crashWhileOut(), s.process()
+		for _, unknown := range []string{"other", ""} {
+			_, err := svc.Answer(t.Context(), "chat", unknown, printed)
+			assert.ErrorIs(t, err, tool.ErrNoQuestion)
+		}
+		_, err := svc.Answer(t.Context(), "chat", question, tool.Answer{Result: &tool.Result{Value: []byte("{")}})
+		assert.ErrorContains(t, err, "not valid")
+
+		m, err := svc.Answer(t.Context(), "chat", question, printed)
+		require.NoError(t, err)
+		assert.Equal(t, []string{"printed", "INTERRUPTED"}, outcomes(m))
+	})
+}

@@ -147,8 +147,12 @@ func (r *request) record(ctx context.Context, e tool.Event) error {
 		return nil
 	}
 	entry := &r.state.Entries[e.Call.Index]
+	goesOut := e.Stage == tool.Asked && e.Ask.External
+	if goesOut {
+		entry.HandedOut = e.Ask.ID
+	}
 	switch {
-	case e.Stage == tool.Started, e.Stage == tool.Asked && e.Ask.External:
+	case e.Stage == tool.Started, goesOut:
 		// The work begins only after this write. If another request has reported the call as not
 		// run, that has changed the version, and the write fails.
 		entry.Result = tool.Result{Code: tool.Interrupted}

@@ -130,20 +130,27 @@ func (s *Service) Questions(ctx context.Context, conversation string) ([]Questio
 // like [Service.Run]. ctx must have the tenant that has asked, even if someone else answers.
 //
 // If the question is not open, for example after a double click, nothing happens and the error
-// wraps [tool.ErrNoQuestion]. So only one Answer gets the results and goes on with the model. If
-// the process that worked on the message has died, Answer runs nothing and returns its results.
+// wraps [tool.ErrNoQuestion]. So only one Answer gets the results and goes on with the model.
 // An approval for an external call, or a result for an approval, is an error that changes nothing.
+//
+// If the process that worked on the message has died, Answer runs nothing and returns the results
+// of the message. These include the result in the answer. If no call can take that result, the
+// error wraps ErrNoQuestion, and [Service.Last] returns the results.
 func (s *Service) Answer(ctx context.Context, conversation, question string, answer tool.Answer) (Message, error) {
 	return s.serve(ctx, conversation, func(ctx context.Context, r *request) (Message, error) {
 		if r.state.abandoned() {
-			return s.end(ctx, r)
+			return s.answerAbandoned(ctx, r, question, answer)
 		}
 		resumption := tool.Resumption{
 			Calls:   r.state.calls(),
 			Results: r.state.results(),
 			Answers: map[string]tool.Answer{question: answer},
 			Take: func(ctx context.Context, interrupted []tool.Result) error {
-				r.state.resume(interrupted, question, answer.Result)
+				external, err := resultIn(answer)
+				if err != nil {
+					return err
+				}
+				r.state.resume(interrupted, question, external)
 				return r.acquire(ctx)
 			},
 		}
@@ -153,6 +160,44 @@ func (s *Service) Answer(ctx context.Context, conversation, question string, ans
 		}
 		return r.release(ctx, results, err)
 	})
+}
+
+// answerAbandoned ends a message whose request has died. An approval comes too late for it, but the
+// work of an external call is done, and the answer may be the only copy of its result.
+func (s *Service) answerAbandoned(ctx context.Context, r *request, question string, answer tool.Answer) (Message, error) {
+	external, err := resultIn(answer)
+	if err != nil {
+		return Message{}, err
+	}
+	if external != nil {
+		kept := r.state.receive(question, *external)
+		if !kept {
+			return Message{}, fmt.Errorf("%w: %.100q; the message was interrupted, and Last has its results",
+				tool.ErrNoQuestion, question)
+		}
+	}
+	return s.end(ctx, r)
+}
+
+// resultIn returns the result in an answer, or nil, in the form that a review would get. Only package
+// tool knows which results are valid and how it completes them, so the answer goes through a
+// pipeline without any hooks.
+func resultIn(answer tool.Answer) (*tool.Result, error) {
+	if answer.Result == nil {
+		return nil, nil
+	}
+	const question = "result"
+	out := tool.Result{Code: tool.Pending, Pending: &tool.PendingCall{Question: question, External: true}}
+	results, err := new(tool.Pipeline).Resume(context.Background(), new(tool.Set), tool.Resumption{
+		Calls:   []tool.Call{{}},
+		Results: []tool.Result{out},
+		Answers: map[string]tool.Answer{question: answer},
+		Take:    func(context.Context, []tool.Result) error { return nil },
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &results[0], nil
 }
 
 // Last returns the last message of a conversation, which is empty if there is none. While a

@@ -35,6 +35,10 @@ type entry struct {
 	Call   tool.Call   `json:"call"`
 	Result tool.Result `json:"result"`
 	Final  bool        `json:"final,omitempty"`
+
+	// HandedOut is the ID of the question with which an external call was handed out. It lets a
+	// result find its call after a crash. Earlier releases have not stored it.
+	HandedOut string `json:"handedOut,omitempty"`
 }
 
 func isPending(r tool.Result) bool { return r.Code == tool.Pending && r.Pending != nil }
@@ -124,19 +128,34 @@ func (s *state) begin(calls []tool.Call) {
 func (s *state) resume(interrupted []tool.Result, question string, external *tool.Result) {
 	for _, i := range s.unfinished() {
 		e := &s.Entries[i]
+		if isOut(e.Result) {
+			e.HandedOut = e.Result.Pending.Question
+		}
 		switch {
 		case interrupted[i].Code == tool.ApprovalRejected:
 			e.Result, e.Final = interrupted[i], true
-		case external != nil && isOut(e.Result) && e.Result.Pending.Question == question:
+		case external != nil && isOut(e.Result) && e.HandedOut == question:
 			e.Result = *external
-			e.Result.IsError = external.IsError || external.Code != ""
-			e.Result.Code = "" // a client must not make the call look pending, or not run
 		case isOut(e.Result):
 			e.Result = tool.Result{Code: tool.Interrupted}
 		default:
 			e.Result = tool.Result{Code: tool.NotRun}
 		}
 	}
+}
+
+// receive gives an abandoned message the result of an external call. It reports whether the call
+// has a result now, which can also be from an earlier attempt to answer the question.
+func (s *state) receive(question string, result tool.Result) bool {
+	i := slices.IndexFunc(s.Entries, func(e entry) bool { return e.HandedOut == question })
+	if question == "" || i < 0 {
+		return false
+	}
+	e := &s.Entries[i]
+	if !e.Final && e.Result.Code == tool.Interrupted {
+		e.Result = result
+	}
+	return e.Result.Code == "" || e.Result.Code == tool.Withheld
 }
 
 // closeQuestions decides that the pending calls never run, or get no result.
