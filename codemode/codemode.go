@@ -28,12 +28,16 @@ type Options struct {
 //
 // The programs can call all of the tools. To restrict them, pass a [tool.Filter] to New: a filter around the view only restricts
 // the direct calls of the model.
+//
+// External tools ([tool.Spec.External]) are always offered to the model directly as well. A program
+// can wait for the result of such a tool, but it cannot be paused until the result comes later.
 func New(tools tool.Tools, runtime Runtime, o Options) (tool.Tools, error) {
 	if tools == nil || runtime == nil {
 		return nil, errors.New("codemode: New needs tools and a runtime")
 	}
-	v := &view{runtime: runtime, direct: o.Direct}
+	v := &view{runtime: runtime}
 	v.tools = tool.Filter(tools, func(t *tool.Tool) bool { return t.Name != Name })
+	v.direct = tool.Filter(v.tools, func(t *tool.Tool) bool { return o.Direct || t.External })
 	var err error
 	if v.limits, err = o.Limits.WithDefaults(); err != nil {
 		return nil, err
@@ -58,8 +62,8 @@ type program struct {
 // A view is the [tool.Tools] that New returns.
 type view struct {
 	tools   tool.Tools // that programs can call
+	direct  tool.Tools // that the model can call itself
 	runtime Runtime
-	direct  bool
 	limits  Limits
 	lane    []exec.Option // for the calls of a program
 	runCode *tool.Tool    // without its description
@@ -67,22 +71,16 @@ type view struct {
 
 // Lookup implements [tool.Tools].
 func (v *view) Lookup(name string) *tool.Tool {
-	switch {
-	case name == Name:
+	if name == Name {
 		return v.runCode
-	case v.direct:
-		return v.tools.Lookup(name)
 	}
-	return nil
+	return v.direct.Lookup(name)
 }
 
 // List implements [tool.Tools].
 func (v *view) List() []*tool.Tool {
-	tools, runCode := v.tools.List(), *v.runCode
-	runCode.Description = v.describe(tools)
-	if !v.direct {
-		return []*tool.Tool{&runCode}
-	}
+	tools, runCode := v.direct.List(), *v.runCode
+	runCode.Description = v.describe(v.tools.List())
 	i, _ := slices.BinarySearchFunc(tools, Name, func(t *tool.Tool, name string) int { return strings.Compare(t.Name, name) })
 	return slices.Insert(tools, i, &runCode)
 }

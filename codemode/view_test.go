@@ -52,3 +52,18 @@ func TestChangedToolsAreVisible(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, `["edit","fail","read"]`, results[0].Text())
 }
+
+func TestAnExternalToolIsOfferedToTheModelAndToPrograms(t *testing.T) {
+	tools := newJournal().tools(t)
+	require.NoError(t, tools.Swap(nil, newTool(t, tool.Spec[file, string]{Name: "print", External: true})))
+	view := newView(t, tools, codemode.Options{})
+	assert.Equal(t, []string{"print", "run_code"}, names(view))
+
+	browser := &tool.Pipeline{Approve: func(context.Context, tool.Question) (tool.Answer, error) {
+		return tool.Answer{Result: new(tool.Text("printed"))}, nil
+	}}
+	results, err := browser.Run(t.Context(), view, []tool.Call{{Name: "print"}, program(t, `return await tools.print({})`)})
+	require.NoError(t, err)
+	assert.Equal(t, "printed", results[0].Text())
+	assert.Equal(t, "printed", results[1].Text())
+}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -18,6 +19,8 @@ type checker[W any] struct {
 	tools  func(W) ([]*tool.Tool, error)
 	setup  setup // has run in each of its worlds
 	source source
+
+	external []string // the tools that are skipped, because they have no body
 
 	freshState string
 	rawState   string               // before Normalize, which can remove the ids
@@ -76,9 +79,19 @@ func (c *checker[W]) scaled(amount int) int {
 
 // inspect notes the tools and the state of a fresh world.
 func (c *checker[W]) inspect(t rapid.TB) {
+	t.Helper()
 	w := c.open(t)
 	defer w.close()
-	c.source.tools = w.tools.List()
+	for _, listed := range w.tools.List() {
+		if listed.External {
+			c.external = append(c.external, listed.Name)
+		} else {
+			c.source.tools = append(c.source.tools, listed)
+		}
+	}
+	if len(c.external) > 0 && len(c.setup) == 0 {
+		t.Logf("tooltest: skipped external tools, whose work is done elsewhere: %s", strings.Join(c.external, ", "))
+	}
 	c.rawState = w.rawState()
 	c.freshState = w.normalize.text(c.rawState)
 }

@@ -117,7 +117,7 @@ func (c *checker[W]) examples(t rapid.TB) []tool.Call {
 	var used []tool.Call
 	count := map[string]int{}
 	for i, example := range c.world.Examples {
-		if example.CutOff {
+		if example.CutOff || slices.Contains(c.external, example.Name) {
 			continue
 		}
 		if !slices.Contains(names, example.Name) {

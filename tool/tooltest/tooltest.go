@@ -71,7 +71,8 @@ type World[W any] struct {
 // Check tests the tools that the function tools returns for a fresh world. It stops at the first
 // message in which calls can overlap that should not, or in which exec.CheckClaims finds a missing
 // claim, even if the tool ignores that error. It also fails for each tool that never succeeds,
-// because nothing is known about such a tool.
+// because nothing is known about such a tool. It skips external tools ([tool.Spec.External]) and
+// their examples, and says so in the log.
 //
 // A pass is evidence, and no proof: the package's documentation lists what the test can miss. With
 // -v, it logs the examples that fail, and how many records each tool has changed. Read that: a

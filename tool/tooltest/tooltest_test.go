@@ -126,3 +126,24 @@ func TestToolThatNeverSucceeds(t *testing.T) {
 	assert.Contains(t, text, "No call of open succeeds")
 	assert.Contains(t, text, "want a number")
 }
+
+// A testLog keeps what a test logs.
+type testLog struct {
+	testing.TB
+	text string
+}
+
+func (l *testLog) Logf(format string, args ...any) { l.text += fmt.Sprintf(format+"\n", args...) }
+
+func TestExternalToolsAndTheirExamplesAreSkipped(t *testing.T) {
+	withPrinter := func(n *notes) ([]*tool.Tool, error) {
+		tools, err := notesTools(n)
+		printer, err2 := tool.New(tool.Spec[readArgs, string]{Name: "print", External: true})
+		return append(tools, printer), errors.Join(err, err2)
+	}
+	small := world
+	small.Pairs, small.Examples = -1, []tool.Call{{Name: "print", Arguments: `{"name":"a"}`}}
+	log := &testLog{TB: t}
+	tooltest.Check(log, small, withPrinter)
+	assert.Contains(t, log.text, "skipped external tools, whose work is done elsewhere: print\n")
+}
