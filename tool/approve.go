@@ -2,12 +2,45 @@ package tool
 
 import (
 	"context"
+	"crypto/rand"
+	"crypto/sha256"
 	"errors"
-	"sync"
-	"time"
+	"fmt"
+	"strings"
+	"sync/atomic"
 
 	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/tool/internal/canonical"
 )
+
+// An approval holds the questions about a call, and their answers.
+type approval struct {
+	// The driver writes question in Prepare. After that, whoever asks writes these two: the asker, or
+	// the driver with [AskFirst] and [AskInOrder]. Settled and Commit read neither.
+	question    question // that the policy wants asked, with its place in the session's line
+	allowedTool *Tool    // a person has allowed the call of this tool; nil: nobody has
+
+	// last is the last question that was asked, which can also be the one that hands the call out. The
+	// creator restores it in a resumption, and whoever asks replaces it. It is atomic, and its value is
+	// never changed, because Settled describes a pending call while an abandoned asker goes on.
+	last atomic.Pointer[askedQuestion]
+
+	// The creator sets these, and they never change. They let [Lane.Cancel] end a question that is
+	// asked before the lane has given the call a context: see [job.askFirst].
+	cancelled context.Context
+	cancel    context.CancelCauseFunc
+}
+
+// asked returns the last question about the call. It is zero if there was none.
+func (a *approval) asked() askedQuestion {
+	last := a.last.Load()
+	if last == nil {
+		return askedQuestion{}
+	}
+	return *last
+}
+
+func (a *approval) setAsked(q askedQuestion) { a.last.Store(&q) }
 
 // A scope is what an answer has allowed for the session.
 type scope struct {
@@ -32,9 +65,9 @@ func (j *job) allowed(name string) bool {
 
 // queue puts a question in the line, unless it would be ahead of those about earlier calls.
 func (j *job) queue(ctx context.Context, q Question) error {
-	j.question = question{Question: q}
+	j.approval.question = question{Question: q}
 	if j.turn.begun() {
-		j.question = j.lane.session.questions.join(ctx, q)
+		j.approval.question = j.lane.session.questions.join(ctx, q)
 	}
 	return j.observe(ctx, Event{Stage: Waiting, Wait: exec.Wait{For: exec.WaitApproval}})
 }
@@ -51,13 +84,13 @@ func (j *job) Approve(ctx context.Context) bool {
 // awaitAnswers gets the approval of the call and, if it is external, its result. It reports whether
 // the lane must run a body.
 func (j *job) awaitAnswers(ctx context.Context) (ok bool, err error) {
-	if !j.cleared {
+	if !j.decision.mayGoOut {
 		ok, err = j.ask(ctx)
 		if !ok || !j.isExternal() {
 			return ok, err
 		}
 	}
-	if j.approved == nil {
+	if j.approval.allowedTool == nil {
 		return false, j.handOut(ctx)
 	}
 	// The answer can have taken long, and the lane would check again only after the work was done.
@@ -68,7 +101,7 @@ func (j *job) awaitAnswers(ctx context.Context) (ok bool, err error) {
 	}
 	switch {
 	case refusal != nil:
-		j.refused.Store(refusal)
+		j.refuseWith(*refusal)
 		return false, nil
 	case ask != nil:
 		j.refuse(Denied, needsApprovalNow)
@@ -91,26 +124,26 @@ func (j *job) startAsking() (stop func()) {
 // ask asks the question of the call and reports whether the call may run. If not, it notes why. An error comes from the
 // observer.
 func (j *job) ask(ctx context.Context) (ok bool, err error) {
-	session, q := j.lane.session, j.question.Question
+	session, q := j.lane.session, j.approval.question.Question
 	defer j.turn.end()
-	if !j.question.joined() {
+	if !j.approval.question.joined() {
 		if !j.turn.wait(ctx) {
 			return false, nil
 		}
-		j.question = session.questions.join(ctx, q)
+		j.approval.question = session.questions.join(ctx, q)
 	}
 	stop := j.startAsking()
 	defer stop()
-	if !j.question.wait(ctx) {
+	if !j.approval.question.wait(ctx) {
 		return false, nil
 	}
-	defer j.question.leave()
+	defer j.approval.question.leave()
 	if j.turn.followsPostponed() { // the questions must keep their order
 		j.postpone()
 		return false, nil
 	}
-	if j.asked.Answer == nil && j.allowed(q.Scope) { // by the answer to a question before this one
-		j.approved = j.call.Tool
+	if j.approval.asked().Answer == nil && j.allowed(q.Scope) { // by the answer to a question before this one
+		j.approval.allowedTool = j.call.Tool
 		return true, nil
 	}
 	answer, err := j.answerTo(ctx, q)
@@ -125,24 +158,24 @@ func (j *job) ask(ctx context.Context) (ok bool, err error) {
 		outer.turn.record(scope{j.call.Tool, q.Scope}, a)
 	}
 	if !a.Allow {
-		j.refused.Store(new(j.asked.rejection(j.name)))
+		j.refuseWith(j.approval.asked().rejection(j.name))
 		return false, nil
 	}
 	if a.Session {
 		session.allowInTenant(j.lane.origin.Tenant, scope{j.call.Tool, q.Scope})
 	}
-	j.approved = j.call.Tool
+	j.approval.allowedTool = j.call.Tool
 	return true, nil
 }
 
 // answerTo returns the answer that a resumption has brought, or else asks for one. Without an answer,
 // it notes why the call must not run. An error comes from the observer.
 func (j *job) answerTo(ctx context.Context, q Question) (*Answer, error) {
-	approve := j.lane.pipeline.Approve
-	askedBefore := q.ID == j.asked.ID
+	approve, last := j.lane.pipeline.Approve, j.approval.asked()
+	askedBefore := q.ID == last.ID
 	switch {
-	case askedBefore && j.asked.Answer != nil:
-		return j.asked.Answer, nil
+	case askedBefore && last.Answer != nil:
+		return last.Answer, nil
 	case askedBefore:
 		j.postpone()
 		return nil, nil
@@ -153,7 +186,7 @@ func (j *job) answerTo(ctx context.Context, q Question) (*Answer, error) {
 	if err := j.observe(ctx, Event{Stage: Asked, Ask: &q}); err != nil {
 		return nil, err
 	}
-	j.asked = askedQuestion{ID: q.ID, Reason: q.Reason, Scope: q.Scope}
+	j.approval.setAsked(askedQuestion{ID: q.ID, Reason: q.Reason, Scope: q.Scope})
 	a, err := safely(func() (Answer, error) { return approve(ctx, q) })
 	switch cause := context.Cause(ctx); {
 	case errors.Is(cause, context.DeadlineExceeded):
@@ -166,7 +199,7 @@ func (j *job) answerTo(ctx context.Context, q Question) (*Answer, error) {
 	default:
 		j.takeAnswer(a)
 	}
-	return j.asked.Answer, nil
+	return j.approval.asked().Answer, nil
 }
 
 // ask asks about all calls of the message that need it, before the first one starts.
@@ -189,15 +222,15 @@ func (m *message) ask() error {
 // askFirst asks about a call that has no context of its own yet.
 func (j *job) askFirst() error {
 	defer j.turn.end()
-	if j.finished || j.cancelled.Err() != nil {
+	if j.resumption.wasFinished || j.approval.cancelled.Err() != nil {
 		return nil
 	}
 	ctx, cancel := context.WithCancelCause(j.lane.ctx)
 	defer cancel(nil)
-	stop := context.AfterFunc(j.cancelled, func() { cancel(context.Cause(j.cancelled)) })
+	stop := context.AfterFunc(j.approval.cancelled, func() { cancel(context.Cause(j.approval.cancelled)) })
 	defer stop()
-	if j.late != nil {
-		limited, cancel := context.WithDeadlineCause(ctx, j.call.Deadline, j.late)
+	if j.deadline.cause != nil {
+		limited, cancel := context.WithDeadlineCause(ctx, j.call.Deadline, j.deadline.cause)
 		defer cancel()
 		ctx = limited
 	}
@@ -212,76 +245,82 @@ func (j *job) askFirst() error {
 	return err
 }
 
-// A line lets questions be asked one at a time, in the order in which they have joined.
-type line struct {
-	mu   sync.Mutex
-	last chan struct{} // closed when the last question in the line is over
+// lastQuestion returns the last question about the call, as hooks see it.
+func (j *job) lastQuestion() *Question {
+	q := j.approval.asked()
+	return &Question{Call: j.call, Reason: q.Reason, Scope: q.Scope, ID: q.ID, External: q.External}
 }
 
-// A question is a [Question] in a [line].
-type question struct {
-	Question
-	turn  <-chan struct{} // closed when it can be asked
-	leave func()          // lets the next question be asked
-	keep  func() bool     // prevents that it leaves when the call is cancelled
-}
-
-// join adds a question to the line. It leaves the line when ctx is done, unless wait is called before.
-func (l *line) join(ctx context.Context, q Question) question {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	before, over := l.last, make(chan struct{})
-	l.last = over
-	if before == nil {
-		before = make(chan struct{})
-		close(before)
+// questionID returns the ID for a question about the call: that of the last question if this is the
+// same one, and otherwise a new one.
+func (j *job) questionID(scope string) string {
+	written := string(j.call.Arguments)
+	arguments := canonical.Arguments(written)
+	lastID := j.approval.asked().ID
+	nonce, _, _ := strings.Cut(lastID, "-")
+	switch lastID {
+	case j.boundID(nonce, scope, arguments):
+		return lastID
+	case j.boundID(nonce, scope, written): // as the first release with late approvals made it
+		return lastID
 	}
-	leave := sync.OnceFunc(func() {
-		<-before
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		close(over)
-		if l.last == over {
-			l.last = nil
-		}
-	})
-	return question{Question: q, turn: before, leave: leave, keep: context.AfterFunc(ctx, leave)}
+	return j.boundID(rand.Text(), scope, arguments)
 }
 
-func (q *question) joined() bool { return q.turn != nil }
+// boundID returns an ID that fits only this call. The nonce tells equal messages apart.
+func (j *job) boundID(nonce, scope, arguments string) string {
+	h := sha256.New()
+	fmt.Fprintf(h, "%s %d %q %q %s", nonce, j.index-j.message.first, j.name, scope, arguments)
+	return fmt.Sprintf("%s-%x", nonce, h.Sum(nil)[:16])
+}
 
-// wait returns when the question can be asked, or false if ctx is done before that.
-func (q *question) wait(ctx context.Context) bool {
-	if !q.keep() {
-		return false
-	}
-	select {
-	case <-q.turn:
-		return true
-	case <-ctx.Done():
-		go q.leave() // when the questions before it are over
-		return false
+// postpone makes the call pending.
+func (j *job) postpone() {
+	const inBody = "a call that a tool or a program makes cannot wait for a later answer; call it directly"
+	switch {
+	case j.lane.parent != nil && j.handOver.isOut():
+		j.refuse(Interrupted, inBody)
+	case j.lane.parent != nil:
+		j.refuse(ApprovalUnavailable, inBody)
+	case j.handOver.isOut(): // it is decided that the call may run, so later questions need not wait
+		j.refuse(Pending, nil)
+	default:
+		j.turn.postpone()
+		j.refuse(Pending, nil)
 	}
 }
 
-// A stopwatch measures for how long a count is above zero.
-type stopwatch struct {
-	mu    sync.Mutex
-	count int
-	since time.Time
-	total time.Duration
-}
-
-// add changes the count, and returns the time so far.
-func (s *stopwatch) add(n int) time.Duration {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	now := time.Now()
-	if s.count > 0 {
-		s.total += now.Sub(s.since)
+// takeAnswer keeps what Approve has returned. An answer of the wrong kind leaves the question open.
+func (j *job) takeAnswer(a Answer) {
+	asked := j.approval.asked()
+	a, err := asked.fit(a, j.name)
+	if err == nil {
+		asked.Answer = &a
+		j.approval.setAsked(asked)
+		j.handOver.receive(a.Result)
+		return
 	}
-	s.count, s.since = s.count+n, now
-	return s.total
+	err = fmt.Errorf("answer of Approve about %s: %w", j.name, err)
+	switch {
+	case j.lane.parent == nil:
+		j.lane.misfit.CompareAndSwap(nil, &err)
+		j.postpone()
+	case j.handOver.isOut():
+		j.refuse(Interrupted, err)
+	default:
+		j.refuse(ApprovalUnavailable, err)
+	}
 }
 
-func (s *stopwatch) elapsed() time.Duration { return s.add(0) }
+// isApproved reports whether a person has allowed the call. A late answer is bound to its scope.
+func (j *job) isApproved(scope string) bool {
+	return j.approval.allowedTool == j.call.Tool && (!j.resumption.wasPending || scope == j.approval.asked().Scope)
+}
+
+// forgetOutdatedApproval is called when the policy wants a question asked. If the call was approved
+// before, that was for another tool or scope, and the new question must not find the old answer.
+func (j *job) forgetOutdatedApproval() {
+	if j.approval.allowedTool != nil {
+		j.approval.setAsked(askedQuestion{})
+	}
+}

@@ -6,16 +6,29 @@ import (
 	"time"
 )
 
+// A deadline is the end of a call's [Spec.Timeout]. It is zero if the tool has none.
+//
+// Only the driver writes it, when the call gets its tool, so not after the call is prepared. The
+// runner and the driver both stop the timer, which is safe.
+type deadline struct {
+	cause error       // with which the call is cancelled
+	timer *time.Timer // cancels it
+}
+
+func (d deadline) stop() {
+	if d.timer != nil {
+		d.timer.Stop()
+	}
+}
+
 // setDeadline makes the lane cancel the call at the deadline of its tool, wherever it waits.
 func (j *job) setDeadline(c *Invocation) {
-	if j.deadline != nil {
-		j.deadline.Stop()
-	}
-	c.Deadline, j.late, j.deadline = time.Time{}, nil, nil
+	j.deadline.stop()
+	c.Deadline, j.deadline = time.Time{}, deadline{}
 	if c.Tool != nil && c.Tool.timeout > 0 {
 		late := deadlineError{c.Tool.timeout}
-		c.Deadline, j.late = j.made.Add(late.timeout), late
-		j.deadline = time.AfterFunc(time.Until(c.Deadline), func() { j.lane.lane.CancelCall(j.index, late) })
+		c.Deadline, j.deadline.cause = j.made.Add(late.timeout), late
+		j.deadline.timer = time.AfterFunc(time.Until(c.Deadline), func() { j.lane.lane.CancelCall(j.index, late) })
 	}
 }
 
@@ -35,8 +48,8 @@ func (j *job) withRunTimeout(ctx context.Context) (_ context.Context, stop func(
 
 // withDeadline returns a context for the body that ends at a deadline. The lane is told as well,
 // so that its grace period begins.
-func (j *job) withDeadline(ctx context.Context, deadline time.Time, cause error) (context.Context, func()) {
-	ctx, cancel := context.WithDeadlineCause(ctx, deadline, cause)
+func (j *job) withDeadline(ctx context.Context, at time.Time, cause error) (context.Context, func()) {
+	ctx, cancel := context.WithDeadlineCause(ctx, at, cause)
 	stop := context.AfterFunc(ctx, func() { j.lane.lane.CancelCall(j.index, context.Cause(ctx)) })
 	return ctx, func() {
 		stop()

@@ -4,15 +4,32 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
 )
+
+// A decision says whether a call may run, and why not.
+type decision struct {
+	// Only the driver writes these, in Prepare. With [AskFirst], that can be the Prepare of the first
+	// call of the message. The asker reads mayGoOut, which is set before it starts.
+	prepared      bool   // Prepare has been called, so the call keeps its tool
+	mayGoOut      bool   // the call is external, and needs no further approval
+	behindFailure *cause // the failed call because of which this one is skipped
+	behindPause   *cause // the call because of whose paused sub-agent this one is skipped
+
+	// refusal is the result of a call that must not run, or nil. The driver and the asker write it.
+	// It is atomic because an abandoned asker can still refuse the call while Settled reads it.
+	refusal atomic.Pointer[Result]
+}
 
 // Prepare implements [exec.Job].
 func (j *job) Prepare(ctx context.Context) (exec.Decision, error) {
-	p, waited := j.lane.pipeline, j.started
-	j.started = true
+	p, waited := j.lane.pipeline, j.decision.prepared
+	j.decision.prepared = true
 	if p.AskWhen == AskFirst {
 		if err := j.message.ask(); err != nil {
 			return exec.Refuse, err
@@ -21,7 +38,7 @@ func (j *job) Prepare(ctx context.Context) (exec.Decision, error) {
 	ask, refusal := j.decide(ctx)
 	switch {
 	case refusal != nil:
-		j.refused.Store(refusal)
+		j.refuseWith(*refusal)
 		return exec.Refuse, nil
 	case ask == nil:
 		j.turn.end()
@@ -33,7 +50,7 @@ func (j *job) Prepare(ctx context.Context) (exec.Decision, error) {
 	if err := j.queue(ctx, *ask); err != nil {
 		return exec.Refuse, err
 	}
-	if p.AskWhen != AskInOrder || !j.question.joined() { // earlier calls must be able to start
+	if p.AskWhen != AskInOrder || !j.approval.question.joined() { // earlier calls must be able to start
 		return exec.Ask, nil
 	}
 	if ok, err := j.ask(ctx); !ok || err != nil {
@@ -49,20 +66,20 @@ func (j *job) proceed(ctx context.Context) (exec.Decision, error) {
 	if !j.isExternal() {
 		return exec.Proceed, nil
 	}
-	j.cleared = true
+	j.decision.mayGoOut = true
 	return exec.Ask, j.observe(ctx, Event{Stage: Waiting, Wait: exec.Wait{For: exec.WaitApproval}})
 }
 
 // decide returns a question if a person must allow the call, or a result if the call must not run.
 func (j *job) decide(ctx context.Context) (ask *Question, refusal *Result) {
-	if refusal := j.refused.Load(); refusal != nil {
+	if refusal := j.decision.refusal.Load(); refusal != nil {
 		return nil, refusal
 	}
-	if j.out.Load() {
+	if j.handOver.isOut() {
 		return nil, j.refusalWhileOut()
 	}
-	j.behindPause = j.followsPause()
-	if j.behindPause != nil {
+	j.decision.behindPause = j.followsPause()
+	if j.decision.behindPause != nil {
 		return j.deny(NotRun, j.blamePause())
 	}
 	if j.followsPending() {
@@ -72,15 +89,15 @@ func (j *job) decide(ctx context.Context) (ask *Question, refusal *Result) {
 	if j.call.invalid() { // its tool can be missing only for now
 		return j.fail(j.call.refusal(j.lane.tools))
 	}
-	j.cause = j.dependsOn()
-	if j.cause != nil {
+	j.decision.behindFailure = j.dependsOn()
+	if j.decision.behindFailure != nil {
 		return j.deny(NotRun, j.blame())
 	}
 	if j.call.lookupErr != nil {
 		return j.fail(j.call.refusal(j.lane.tools))
 	}
-	if j.late != nil && !time.Now().Before(j.call.Deadline) {
-		return j.fail(ended(NotRun, j.name, j.late))
+	if j.deadline.cause != nil && !time.Now().Before(j.call.Deadline) {
+		return j.fail(ended(NotRun, j.name, j.deadline.cause))
 	}
 	return j.judge(ctx)
 }
@@ -91,13 +108,14 @@ func (j *job) deny(c Code, reason any) (*Question, *Result) {
 
 // fail keeps an open question open: an outage during the answer to another one must not close it.
 func (j *job) fail(r Result) (*Question, *Result) {
-	if j.unanswered {
+	if j.resumption.unanswered.Load() {
 		return j.deny(Pending, nil)
 	}
 	return nil, &r
 }
 
-// judge is the part of decide that asks the policy. It uses nothing that belongs to the lane's driver.
+// judge is the part of decide that asks the policy. The asker calls it too, so it must not use the
+// lane's lists of earlier calls, which belong to the driver.
 func (j *job) judge(ctx context.Context) (ask *Question, refusal *Result) {
 	v, err := j.lane.verdict(ctx, j.call)
 	cancelled := ctx.Err() != nil // then the lane does not run the call
@@ -112,20 +130,13 @@ func (j *job) judge(ctx context.Context) (ask *Question, refusal *Result) {
 		return j.deny(Denied, v.Reason)
 	case cancelled:
 		return nil, nil
-	case j.asked.rejected(): // that counts even if nobody would be asked now
+	case j.approval.asked().rejected(): // that counts even if nobody would be asked now
 		return j.lastQuestion(), nil
 	case v.Action == Allow || j.isApproved(v.Scope) || j.allowed(v.Scope):
 		return nil, nil
 	}
-	if j.approved != nil { // the approval was for another tool or scope
-		j.asked = askedQuestion{}
-	}
+	j.forgetOutdatedApproval()
 	return &Question{Call: j.call, Reason: v.Reason, Scope: v.Scope, ID: j.questionID(v.Scope)}, nil
-}
-
-// isApproved reports whether a person has allowed the call. A late answer is bound to its scope.
-func (j *job) isApproved(scope string) bool {
-	return j.approved == j.call.Tool && (!j.resumed || scope == j.asked.Scope)
 }
 
 func (l *Lane) verdict(ctx context.Context, c *Invocation) (Verdict, error) {
@@ -140,6 +151,24 @@ func (l *Lane) verdict(ctx context.Context, c *Invocation) (Verdict, error) {
 
 // refuse notes why the body must not run.
 func (j *job) refuse(c Code, reason any) {
-	r := ended(c, j.name, reason)
-	j.refused.Store(&r)
+	j.refuseWith(ended(c, j.name, reason))
+}
+
+func (j *job) refuseWith(r Result) { j.decision.refusal.Store(&r) }
+
+// followsPending reports whether the call must wait for a pending one. A call is prepared when all
+// earlier calls that it conflicts with have settled, so these are known.
+func (j *job) followsPending() bool {
+	class := j.orderingClass()
+	return slices.ContainsFunc(j.lane.pending, func(p pendingClaim) bool {
+		return p.index < j.index && plan.Conflict(p.class, class)
+	})
+}
+
+// orderingClass returns the classification that decides which unfinished calls this one follows.
+func (j *job) orderingClass() plan.Call {
+	if j.call.invalid() { // only a call that replaces tools can change that
+		return plan.Free()
+	}
+	return j.call.Class
 }

@@ -39,13 +39,13 @@ func mayWrite(c plan.Call) bool {
 // It returns nil unless the call is a failed change.
 func (j *job) noteFailure() *failure {
 	l := j.lane
-	failed := j.result.IsError || j.failed.Load()
+	failed := j.ending.result.IsError || j.execution.failed.Load()
 	if !l.pipeline.SkipDependents || !failed || !j.changes() {
 		return nil
 	}
 	f := failure{j.index, j.call.Class, cause{j.index, clip.Shorten(j.name, 100)}}
-	if j.cause != nil {
-		f.cause = *j.cause
+	if j.decision.behindFailure != nil {
+		f.cause = *j.decision.behindFailure
 	}
 	l.failures = slices.Insert(l.failures, l.failuresBefore(j.index), f)
 	return &f
@@ -73,7 +73,7 @@ func (j *job) dependsOn() *cause {
 
 // blame says why the call is skipped.
 func (j *job) blame() string {
-	return fmt.Sprintf("it may depend on %s, which did not succeed", j.describeCause(*j.cause))
+	return fmt.Sprintf("it may depend on %s, which did not succeed", j.describeCause(*j.decision.behindFailure))
 }
 
 // describeCause returns a text such as "call 2, refund".

@@ -1,10 +1,8 @@
 package tool
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -22,31 +20,48 @@ import (
 // Once the call is out, the work may be done. Nothing that decides whether a call may run is asked
 // again, and no result says that nothing was done.
 
-// An outFlag says whether a call is out. The goroutine of Approve hands the call out, and the driver
-// can abandon that goroutine and settle the call at the same moment. Only one of them can win.
-type outFlag struct{ state atomic.Int32 }
+// A handOver follows an external call from the moment it is handed out until its result is back.
+type handOver struct {
+	// state says whether the call is out. The asker hands the call out, and the driver can abandon the
+	// asker and settle the call at the same moment. Each swaps the state, so only one of them wins.
+	// In a resumption, the creator restores it.
+	state atomic.Int32
 
+	// result is what has come back, or nil. The asker writes it, or the creator in a resumption. It is
+	// atomic because an abandoned asker can still write it while Settled reads it.
+	result atomic.Pointer[Result]
+
+	wasOut bool // the call was handed out before the resumption; the creator sets it
+
+	// seenWork is how much of [Lane.outsideWork] the call's look-up has seen. Every call has this, also
+	// one that is not external. Only the driver uses it.
+	seenWork int
+}
+
+// The states of a handOver.
 const (
 	notYetOut int32 = iota
-	isOut
+	handedOut
 	neverOut
 )
 
-// Load reports whether the call is out, so that its work may be done.
-func (f *outFlag) Load() bool { return f.state.Load() == isOut }
+// isOut reports whether the call is out, so that its work may be done.
+func (h *handOver) isOut() bool { return h.state.Load() == handedOut }
 
 // begin marks the call as out, unless it has been settled.
-func (f *outFlag) begin() bool { return f.state.CompareAndSwap(notYetOut, isOut) }
+func (h *handOver) begin() bool { return h.state.CompareAndSwap(notYetOut, handedOut) }
 
 // prevent makes sure that a call that is not out yet never will be.
-func (f *outFlag) prevent() { f.state.CompareAndSwap(notYetOut, neverOut) }
+func (h *handOver) prevent() { h.state.CompareAndSwap(notYetOut, neverOut) }
 
 // takeBack is for an answer that says that nothing was done.
-func (f *outFlag) takeBack() { f.state.Store(neverOut) }
+func (h *handOver) takeBack() { h.state.Store(neverOut) }
+
+func (h *handOver) receive(r *Result) { h.result.Store(r) }
 
 // isExternal also holds for a call that is out and whose tool has been removed or replaced since.
 func (j *job) isExternal() bool {
-	return j.out.Load() || j.call.Tool != nil && j.call.Tool.External
+	return j.handOver.isOut() || j.call.Tool != nil && j.call.Tool.External
 }
 
 // handOut gets the result of an external call. Without one, it notes why. An error comes from the
@@ -54,21 +69,22 @@ func (j *job) isExternal() bool {
 func (j *job) handOut(ctx context.Context) error {
 	stop := j.startAsking()
 	defer stop()
-	if !j.out.Load() {
+	if !j.handOver.isOut() {
 		if err := j.askForResult(ctx); err != nil {
 			return err
 		}
 	}
-	if !j.asked.External || j.asked.Answer == nil {
+	asked := j.approval.asked()
+	if !asked.External || asked.Answer == nil {
 		return nil
 	}
-	q, a := j.lastQuestion(), *j.asked.Answer
+	q, a := j.lastQuestion(), *asked.Answer
 	if err := j.observe(ctx, Event{Stage: Answered, Ask: q, Answer: &a}); err != nil {
 		return err
 	}
 	if a.Result == nil {
-		j.out.takeBack()
-		j.refused.Store(new(j.asked.rejection(j.name)))
+		j.handOver.takeBack()
+		j.refuseWith(asked.rejection(j.name))
 	}
 	return nil
 }
@@ -77,7 +93,7 @@ func (j *job) handOut(ctx context.Context) error {
 // only after calls that it has run, so [job.missesOutsideWork] does that for external ones.
 func (j *job) noteOutsideWork() {
 	// In a resumption, the work was done before the first look-up.
-	if j.out.Load() && !j.wasOut && mayWrite(j.call.Class) {
+	if j.handOver.isOut() && !j.handOver.wasOut && mayWrite(j.call.Class) {
 		j.lane.outsideWork = append(j.lane.outsideWork, j.call.Class)
 	}
 }
@@ -85,8 +101,8 @@ func (j *job) noteOutsideWork() {
 // missesOutsideWork reports whether an external call may have changed the answer of the look-up
 // since this method was last called.
 func (j *job) missesOutsideWork() bool {
-	work := j.lane.outsideWork[j.seenWork:]
-	j.seenWork += len(work)
+	work := j.lane.outsideWork[j.handOver.seenWork:]
+	j.handOver.seenWork += len(work)
 	if j.call.bound.lookup == nil {
 		return false
 	}
@@ -110,14 +126,14 @@ func (j *job) askForResult(ctx context.Context) error {
 		return nil
 	}
 	id := j.boundID(rand.Text(), "", canonical.Arguments(string(j.call.Arguments)))
-	j.asked = askedQuestion{ID: id, External: true}
+	j.approval.setAsked(askedQuestion{ID: id, External: true})
 	q := j.lastQuestion()
 	// An observer stores that the call is out before it is, so that no crash can hide it.
 	if err := j.observe(ctx, Event{Stage: Asked, Ask: q}); err != nil {
 		return err
 	}
 	// A slow observer can outlast the grace period. The driver has then said that nothing was done.
-	goesOut := j.out.begin()
+	goesOut := j.handOver.begin()
 	if !goesOut {
 		return nil
 	}
@@ -138,15 +154,15 @@ func (j *job) askForResult(ctx context.Context) error {
 }
 
 // resumeExternal restores a call that was out when its message paused.
-func (j *job) resumeExternal() {
-	if !j.asked.External || j.asked.rejected() {
+func (j *job) resumeExternal(asked askedQuestion) {
+	if !asked.External || asked.rejected() {
 		return
 	}
-	j.wasOut = true
-	j.out.begin()
-	j.call.Class = j.asked.class
-	if j.asked.Answer != nil {
-		j.received.Store(j.asked.Answer.Result)
+	j.handOver.wasOut = true
+	j.handOver.begin()
+	j.call.Class = asked.class
+	if asked.Answer != nil {
+		j.handOver.receive(asked.Answer.Result)
 	}
 }
 
@@ -155,48 +171,6 @@ func cancelCode(cause error) Code {
 		return TimedOut
 	}
 	return Cancelled
-}
-
-// fit returns an answer as the question keeps it, or an error if it is for the other kind of question.
-func (q askedQuestion) fit(a Answer, tool string) (Answer, error) {
-	switch {
-	case !q.External && a.Result != nil:
-		return a, errors.New("the question is an approval, which a result does not give")
-	case q.External && (a.Session || a.Allow && a.Result == nil):
-		return a, errors.New("the question is an external call, which needs a Result and no approval")
-	case a.Result == nil:
-		return a, nil
-	}
-	r, err := withoutCode(a.Result.withValueAsContent()).clean(tool)
-	if err != nil {
-		return a, fmt.Errorf("the result: %w", err)
-	}
-	return Answer{Allow: true, Result: &r}, nil
-}
-
-// withValueAsContent shows the model the Value of a result that has no Content, as it would see a
-// value that a body has returned.
-func (r Result) withValueAsContent() Result {
-	if len(r.Value) == 0 || slices.ContainsFunc(r.Content, Block.isVisible) {
-		return r
-	}
-	r.Content = []Block{{JSON: r.Value}}
-	var text *string
-	err := json.Unmarshal(r.Value, &text)
-	if err == nil && text != nil {
-		r.Content = Text(*text).Content
-	}
-	return r
-}
-
-// rejection returns the result of a call whose answer was no.
-func (q askedQuestion) rejection(name string) Result {
-	if !q.External {
-		return ended(ApprovalRejected, name, q.Answer.Text)
-	}
-	r := ended(NotRun, name, cmp.Or(q.Answer.Text, "it was rejected"))
-	r.Code = ApprovalRejected
-	return r
 }
 
 // outgrown returns a result if the call needs other claims than those that have decided its order.
@@ -218,7 +192,7 @@ func (j *job) outgrown(ctx context.Context) *Result {
 
 // refusalWhileOut is [job.decide] for a call that was handed out.
 func (j *job) refusalWhileOut() *Result {
-	if j.asked.open() {
+	if j.approval.asked().open() {
 		return new(ended(Pending, j.name, nil))
 	}
 	return nil

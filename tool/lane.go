@@ -47,11 +47,11 @@ func (l *Lane) complete(results []Result) error {
 	err := l.Close()
 	for i, j := range l.jobs { // the lane has failed before their commits
 		switch {
-		case j.finished:
-			results[i] = j.result
-		case j.ran.Load():
+		case j.resumption.wasFinished:
+			results[i] = j.ending.result
+		case j.execution.bodyStarted.Load():
 			results[i] = ended(Withheld, j.name, err)
-		case j.out.Load():
+		case j.handOver.isOut():
 			results[i] = ended(Interrupted, j.name, err)
 		default:
 			results[i] = ended(NotRun, j.name, err)
@@ -139,8 +139,7 @@ func (p *Pipeline) Open(ctx context.Context, t Tools, opts ...exec.Option) (*Lan
 	l.judging = make(chan struct{}, 1)
 	if outer := jobOf(ctx); outer != nil && p.empty() {
 		l.parent, l.pipeline = outer, outer.lane.pipeline
-		outer.firstLane.CompareAndSwap(0, l.number)
-		l.number = outer.firstLane.Load()
+		l.number = outer.execution.laneNumber(l.number)
 		l.session = outer.lane.session
 	} else {
 		l.session = p.sessionOf(ctx)
@@ -197,13 +196,13 @@ func (l *Lane) addMessage(seen int, calls []Call, done func(i int, r Result)) (*
 	for i, c := range calls {
 		j := &job{
 			lane: l, message: m, index: l.next, made: now, name: c.Name,
-			call:      &Invocation{Index: l.next, Call: c, Submission: l.submission},
-			reporting: make(chan struct{}, 1),
+			call:     &Invocation{Index: l.next, Call: c, Submission: l.submission},
+			progress: newProgress(),
 		}
-		j.cancelled, j.cancel = context.WithCancelCause(context.Background())
+		j.approval.cancelled, j.approval.cancel = context.WithCancelCause(context.Background())
 		if l.parent != nil {
 			j.call.Parent = l.parent.call
-			j.call.Index = int(l.parent.children.Add(1)) - 1
+			j.call.Index = l.parent.execution.nextChild()
 		}
 		j.turn = l.sequence.add(since)
 		m.jobs = append(m.jobs, j)
@@ -220,7 +219,7 @@ func (l *Lane) Cancel(i int, cause error) {
 	l.mu.Unlock()
 	l.lane.CancelCall(i, cause)
 	if j != nil { // after CancelCall, so that the question is not asked again
-		j.cancel(cause)
+		j.approval.cancel(cause)
 	}
 }
 
@@ -258,7 +257,7 @@ func (l *Lane) waits(e exec.Event) {
 		e.Wait.Call.Call = by.call.Index // the calls of a body can have several lanes, but are counted together
 	}
 	l.mu.Unlock()
-	if j.finished {
+	if j.resumption.wasFinished {
 		return
 	}
 	if err := j.observe(l.ctx, Event{Stage: Waiting, Wait: e.Wait}); err != nil {
@@ -303,16 +302,17 @@ func (p *Pipeline) Finish(ctx context.Context, t Tools, calls []Call, results []
 		if err != nil {
 			return nil, fmt.Errorf("finish: result %d: %w", i+1, err)
 		}
-		j := &job{lane: l, message: m, made: time.Now(), name: c.Name, call: &Invocation{Index: i, Call: c}, result: r}
-		j.reviewable = results[i].Code == "" || len(results[i].Content) > 0
+		j := &job{lane: l, message: m, made: time.Now(), name: c.Name, call: &Invocation{Index: i, Call: c}}
+		j.ending.result = r
+		j.ending.reviewable = results[i].Code == "" || len(results[i].Content) > 0
 		if r.Code == Pending {
-			j.result.Pending, j.reviewable = results[i].Pending, false
+			j.ending.result.Pending, j.ending.reviewable = results[i].Pending, false
 		}
 		j.call.bind(t, p.RepairArguments)
 		if err := j.Commit(context.WithoutCancel(ctx)); err != nil {
 			return nil, fmt.Errorf("finish: call %d: %w", i+1, err)
 		}
-		results[i] = j.result
+		results[i] = j.ending.result
 	}
 	return results, nil
 }

@@ -1,16 +1,13 @@
 package tool
 
 import (
-	"crypto/rand"
-	"crypto/sha256"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/keywave-go/keywave/plan"
-	"github.com/keywave-go/keywave/tool/internal/canonical"
 )
 
 // ErrPending says that an answer comes later, possibly to another process. [Pipeline.Approve]
@@ -68,12 +65,6 @@ type askedQuestion struct {
 	class plan.Call // see pendingState.Class
 }
 
-// lastQuestion returns the question that j.asked stands for.
-func (j *job) lastQuestion() *Question {
-	q := j.asked
-	return &Question{Call: j.call, Reason: q.Reason, Scope: q.Scope, ID: q.ID, External: q.External}
-}
-
 func (q askedQuestion) open() bool     { return q.ID != "" && q.Answer == nil }
 func (q askedQuestion) rejected() bool { return q.Answer != nil && !q.Answer.Allow }
 
@@ -97,95 +88,10 @@ type storedAnswer struct {
 	Allow bool   `json:"allow,omitempty"`
 }
 
-// questionID returns the ID for a question about the call: that of the last question if this is the
-// same one, and otherwise a new one.
-func (j *job) questionID(scope string) string {
-	written := string(j.call.Arguments)
-	arguments := canonical.Arguments(written)
-	nonce, _, _ := strings.Cut(j.asked.ID, "-")
-	switch j.asked.ID {
-	case j.boundID(nonce, scope, arguments):
-		return j.asked.ID
-	case j.boundID(nonce, scope, written): // as the first release with late approvals made it
-		return j.asked.ID
-	}
-	return j.boundID(rand.Text(), scope, arguments)
-}
-
-// boundID returns an ID that fits only this call. The nonce tells equal messages apart.
-func (j *job) boundID(nonce, scope, arguments string) string {
-	h := sha256.New()
-	fmt.Fprintf(h, "%s %d %q %q %s", nonce, j.index-j.message.first, j.name, scope, arguments)
-	return fmt.Sprintf("%s-%x", nonce, h.Sum(nil)[:16])
-}
-
-// postpone makes the call pending.
-func (j *job) postpone() {
-	const inBody = "a call that a tool or a program makes cannot wait for a later answer; call it directly"
-	switch {
-	case j.lane.parent != nil && j.out.Load():
-		j.refuse(Interrupted, inBody)
-	case j.lane.parent != nil:
-		j.refuse(ApprovalUnavailable, inBody)
-	case j.out.Load(): // it is decided that the call may run, so later questions need not wait
-		j.refuse(Pending, nil)
-	default:
-		j.turn.postpone()
-		j.refuse(Pending, nil)
-	}
-}
-
-// takeAnswer keeps what Approve has returned. An answer of the wrong kind leaves the question open.
-func (j *job) takeAnswer(a Answer) {
-	a, err := j.asked.fit(a, j.name)
-	if err == nil {
-		j.asked.Answer = &a
-		j.received.Store(a.Result)
-		return
-	}
-	err = fmt.Errorf("answer of Approve about %s: %w", j.name, err)
-	switch {
-	case j.lane.parent == nil:
-		j.lane.misfit.CompareAndSwap(nil, &err)
-		j.postpone()
-	case j.out.Load():
-		j.refuse(Interrupted, err)
-	default:
-		j.refuse(ApprovalUnavailable, err)
-	}
-}
-
 // A pendingClaim is what a pending call will use.
 type pendingClaim struct {
 	index int
 	class plan.Call
-}
-
-// followsPending reports whether the call must wait for a pending one. A call is prepared when all
-// earlier calls that it conflicts with have settled, so these are known.
-func (j *job) followsPending() bool {
-	class := j.orderingClass()
-	return slices.ContainsFunc(j.lane.pending, func(p pendingClaim) bool {
-		return p.index < j.index && plan.Conflict(p.class, class)
-	})
-}
-
-// orderingClass returns the classification that decides which unfinished calls this one follows.
-func (j *job) orderingClass() plan.Call {
-	if j.call.invalid() { // only a call that replaces tools can change that
-		return plan.Free()
-	}
-	return j.call.Class
-}
-
-// notePrecedent keeps what a pending call of the message would have to know of this finished one.
-func (j *job) notePrecedent(failed, paused *failure) {
-	m := j.message
-	p := precedent{Call: j.index - m.first, Answers: j.turn.storedAnswers()}
-	p.Failure, p.Pause = failed.stored(m), paused.stored(m)
-	if p.Failure != nil || p.Pause != nil || p.Answers != nil {
-		m.precedents = append(m.precedents, p)
-	}
 }
 
 func (f *failure) stored(m *message) *storedFailure {
@@ -195,22 +101,44 @@ func (f *failure) stored(m *message) *storedFailure {
 	return &storedFailure{Class: f.class, Cause: f.cause.index - m.first, CauseTool: f.cause.name}
 }
 
-// describePending returns the description of a pending call. It takes over the precedents that no
-// other call has taken. At the commit, those of all earlier calls are known.
-func (j *job) describePending() *PendingCall {
-	j.precedents = append(j.precedents, j.message.precedents...)
-	j.message.precedents = nil
+// fit returns an answer as the question keeps it, or an error if it is for the other kind of question.
+func (q askedQuestion) fit(a Answer, tool string) (Answer, error) {
+	switch {
+	case !q.External && a.Result != nil:
+		return a, errors.New("the question is an approval, which a result does not give")
+	case q.External && (a.Session || a.Allow && a.Result == nil):
+		return a, errors.New("the question is an external call, which needs a Result and no approval")
+	case a.Result == nil:
+		return a, nil
+	}
+	r, err := withoutCode(a.Result.withValueAsContent()).clean(tool)
+	if err != nil {
+		return a, fmt.Errorf("the result: %w", err)
+	}
+	return Answer{Allow: true, Result: &r}, nil
+}
 
-	p := &PendingCall{External: j.out.Load()}
-	state := pendingState{Origin: &j.lane.origin, Precedents: j.precedents}
-	if p.External {
-		state.Class = j.call.Class
+// withValueAsContent shows the model the Value of a result that has no Content, as it would see a
+// value that a body has returned.
+func (r Result) withValueAsContent() Result {
+	if len(r.Value) == 0 || slices.ContainsFunc(r.Content, Block.isVisible) {
+		return r
 	}
-	if j.asked.Answer == nil {
-		p.Question, p.Reason, p.Scope = j.asked.ID, j.asked.Reason, j.asked.Scope
-	} else {
-		state.Answered = &j.asked
+	r.Content = []Block{{JSON: r.Value}}
+	var text *string
+	err := json.Unmarshal(r.Value, &text)
+	if err == nil && text != nil {
+		r.Content = Text(*text).Content
 	}
-	p.State, _ = json.Marshal(state) // it has only texts, numbers and booleans
-	return p
+	return r
+}
+
+// rejection returns the result of a call whose answer was no.
+func (q askedQuestion) rejection(name string) Result {
+	if !q.External {
+		return ended(ApprovalRejected, name, q.Answer.Text)
+	}
+	r := ended(NotRun, name, cmp.Or(q.Answer.Text, "it was rejected"))
+	r.Code = ApprovalRejected
+	return r
 }

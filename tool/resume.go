@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/keywave-go/keywave/exec"
-	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool/internal/clip"
 )
 
@@ -114,16 +113,12 @@ func (l *Lane) Resume(r Resumption, done func(i int, r Result)) error {
 
 	m, jobs := l.addMessage(0, r.Calls, done)
 	for i, j := range m.jobs {
-		if r.Results[i].Code == Pending {
-			j.asked, j.resumed, j.unanswered = asked[i], true, asked[i].open()
-			j.resumeExternal()
-			j.resumedQuestion = r.Results[i].Pending.Question
-			continue
+		stored := r.Results[i]
+		if stored.Code == Pending {
+			j.resumePending(stored.Pending, asked[i])
+		} else {
+			jobs[i] = j.resumeFinished(stored)
 		}
-		j.finished, j.result = true, r.Results[i]
-		j.turn.end()
-		m.spend(&l.pipeline.Budget, j.result)
-		jobs[i] = finishedJob{j}
 	}
 	m.precedents = precedents
 	for _, p := range precedents {
@@ -225,55 +220,4 @@ func (r *Resumption) interrupted(asked []askedQuestion) []Result {
 		}
 	}
 	return results
-}
-
-// survivesCancel reports whether a call that has not run stays pending, although its resumption was
-// cancelled. A request that answers one question must not close the others.
-func (j *job) survivesCancel() bool {
-	if !j.resumed || j.lane.ctx.Err() == nil {
-		return false
-	}
-	return slices.ContainsFunc(j.message.jobs[:j.index+1], (*job).keepsQuestionOpen)
-}
-
-// survivesTimeout reports whether a call stays pending, although its [Spec.Timeout] has passed
-// during the answer to another question, for example in a look-up that hangs.
-func (j *job) survivesTimeout(notRun *exec.NotRunError) bool {
-	return j.unanswered && j.late != nil && errors.Is(notRun, j.late)
-}
-
-// keepsQuestionOpen reports whether the call still needs its answer. The policy can have denied
-// it meanwhile.
-func (j *job) keepsQuestionOpen() bool {
-	refusal := j.refused.Load()
-	denied := refusal != nil && refusal.Code != Pending
-	return j.unanswered && !denied
-}
-
-// restore tells the lane what a finished call means for later ones.
-func (j *job) restore(p precedent) {
-	l := j.lane
-	if f := p.Failure; f != nil {
-		l.failures = append(l.failures, failure{p.Call, f.Class, cause{f.Cause, f.CauseTool}})
-	}
-	if f := p.Pause; f != nil {
-		l.paused = append(l.paused, failure{p.Call, f.Class, cause{f.Cause, f.CauseTool}})
-	}
-	for _, a := range p.Answers {
-		j.turn.record(scope{lookupTool(l.tools, a.Tool), a.Scope}, Answer{Allow: a.Allow, Session: true})
-	}
-}
-
-// A finishedJob stands in for a call that has its result, so that the others keep their indexes.
-type finishedJob struct{ job *job }
-
-func (finishedJob) Classify() plan.Call                            { return plan.Free() }
-func (finishedJob) Prepare(context.Context) (exec.Decision, error) { return exec.Refuse, nil }
-func (finishedJob) Approve(context.Context) bool                   { return false }
-func (finishedJob) Run(context.Context) exec.Outcome               { return exec.Outcome{} }
-func (finishedJob) Settled(context.Context, exec.Outcome) error    { return nil }
-
-func (f finishedJob) Commit(context.Context) error {
-	f.job.deliver()
-	return nil
 }

@@ -265,7 +265,7 @@ func (s *Spec[In, Out]) with(in In) (b boundTool) {
 			last.Store(new(out))
 		}
 		if s.Failed != nil {
-			jobOf(ctx).failed.Store(s.Failed(out))
+			jobOf(ctx).execution.noteFailed(s.Failed(out))
 		}
 		r, err := resultOf(out)
 		if err == nil && s.Render != nil {

@@ -11,6 +11,8 @@ import (
 // openQuestions are the postponed questions of messages that a body has run, such as those of a
 // sub-agent. If one is open when the body returns, its answer can run a call at any later time.
 // So the calls that must follow the body cannot run in the right order, and do not run.
+//
+// The drivers of the body's lanes write them, and the call's own driver reads them, all with mu held.
 type openQuestions struct {
 	mu  sync.Mutex // a body can run several messages at once
 	ids []string
@@ -38,8 +40,8 @@ func (q *openQuestions) empty() bool {
 // It is called when the call has settled, and so before any of those bodies can return.
 func (j *job) tellOuterCalls() {
 	for outer := jobOf(j.lane.ctx); outer != nil; outer = jobOf(outer.lane.ctx) {
-		outer.innerQuestions.remove(j.resumedQuestion)
-		if p := j.result.Pending; p != nil && p.Question != "" {
+		outer.innerQuestions.remove(j.resumption.openQuestion)
+		if p := j.ending.result.Pending; p != nil && p.Question != "" {
 			outer.innerQuestions.add(p.Question)
 		}
 	}
@@ -48,7 +50,7 @@ func (j *job) tellOuterCalls() {
 // notePause records a settled call whose sub-agent is paused, or that was skipped because of one.
 // It returns nil for any other call.
 func (j *job) notePause() *failure {
-	paused := j.behindPause
+	paused := j.decision.behindPause
 	if !j.innerQuestions.empty() {
 		paused = &cause{j.index, j.name}
 	}
@@ -78,5 +80,5 @@ func (j *job) followsPause() *cause {
 // blamePause says why the call is skipped.
 func (j *job) blamePause() string {
 	const format = "it must follow %s, which has not finished: its sub-agent waits for an approval"
-	return fmt.Sprintf(format, j.describeCause(*j.behindPause))
+	return fmt.Sprintf(format, j.describeCause(*j.decision.behindPause))
 }
