@@ -74,8 +74,7 @@ func withoutErased(text string) string {
 		return strings.Repeat("\n", max(0, down-up))
 	})
 	return mapLines(text, func(line string) string {
-		mayBeWholeFile := len(line) > maxEnd && mayBeRecords(line)
-		if mayBeWholeFile { // one of its rows can be blank
+		if mayBeRecords(line) { // one of them can be blank
 			return line
 		}
 		return withoutEarlierFrames(blanked.ReplaceAllLiteralString(line, ""))
@@ -86,7 +85,13 @@ func withoutErased(text string) string {
 // others. It is for an output that must be cut anyway.
 func clipFrames(text string) string {
 	const least, most = 40, 4 << 10 // bytes of each end of such a line
+	const longestMessage = 400      // bytes; longer ones would crowd out other lines in their turn
 	hasFrames := func(line string) bool { return strings.Count(line, "\r") >= minFrames }
+	// The text behind the last frame is often a message, so it stays whole.
+	messageSize := func(line string) int {
+		lastFrameEnd := strings.LastIndexByte(strings.TrimRight(line, "\r\n"), '\r')
+		return len(line) - lastFrameEnd
+	}
 	room, count := maxEnd, 0 // half of what a result has, because the marks of the gaps need room too
 	for line := range strings.Lines(text) {
 		if hasFrames(line) {
@@ -100,10 +105,7 @@ func clipFrames(text string) string {
 		if !hasFrames(line) {
 			return line
 		}
-		// The text behind the last frame is often a message, so it stays whole.
-		lastFrameEnd := strings.LastIndexByte(strings.TrimRight(line, "\r\n"), '\r')
-		message := min(len(line)-lastFrameEnd, most)
-		return excerpt{head: line}.keep(share, max(share, message))
+		return excerpt{head: line}.keep(share, max(share, min(messageSize(line), longestMessage)))
 	})
 }
 

@@ -25,8 +25,8 @@
 //   - Colour codes are left out.
 //   - Of a line that is redrawn 10 times or more, the last frame is kept. If its frames only end with
 //     CR, they can also be the rows of a file. Such a line stays whole unless the output is too long,
-//     and then keeps up to 4 KiB of each end. An output that is too long also loses the frames that
-//     the command has overwritten with spaces, and those of bars in lower rows.
+//     and then keeps up to 4 KiB of each end. From other lines, an output that is too long also
+//     loses the frames that the command has overwritten with spaces, and those of bars in lower rows.
 //
 // Both are looked for in the first and the last 2 MiB.
 //

@@ -142,6 +142,18 @@ var printers = map[string]func(*printer){
 	"a CR file":                           rows("%[1]d,customer-%[1]d\r", 300),
 	"a long CR file":                      rows("%[1]d,customer-%[1]d\r", 6000),
 	"xargs of a CRLF file":                rows("%d.50\r ", 6000),
+	"CR files with blank rows": func(p *printer) {
+		for report := range 40 {
+			p.say("report %d\r", report)
+			p.draw("%s%sTOTAL\n", repeated("%[1]d,customer-%[1]d\r", 60), erase)
+		}
+	},
+	"long texts behind frames": func(p *printer) {
+		for step := range 20 {
+			p.draw("%s%s\n", repeated("frame %d\r", 50), strings.Repeat("x", 3000))
+			p.say("step %d is done\n", step)
+		}
+	},
 	"a long CR file with a blank row": func(p *printer) {
 		p.say("id,customer\r")
 		p.draw("%s%s", erase, repeated("%[1]d,customer-%[1]d\r", 6000))
