@@ -14,19 +14,44 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
-// A Model returns the next message of a conversation, usually from a provider. Package openai has one. To write another:
+// A Model returns the next message of a conversation, usually from a provider. Package openai has one
+// for OpenAI and compatible servers, and the module harness/kwanthropic has one for Claude.
 //
-//   - The message needs Content, Calls, or both. The calls have the order and the arguments of the model, also if the arguments are
-//     not valid. [tool.ParseCalls] finds the calls in the response of a provider.
-//   - If the provider has stopped before the message was complete, for example at its limit of tokens, return what there is, set
-//     CutOff and StopReason, and return no error. The last call does not run then, nor does one
-//     whose arguments are not a whole object. Without calls, the turn ends with [ErrCutOff].
-//   - Set Usage if the provider counts tokens. Its Input includes those from a cache.
+// To write another, follow these rules for the message that it returns:
+//
+//   - The message needs Content, Calls, or both. The calls keep the model's order and arguments,
+//     even if the arguments are not valid. [tool.ParseCalls] finds the calls in a response.
+//   - If the provider has stopped before the message was complete, for example at its limit of
+//     tokens, return what there is, set CutOff and StopReason, and return no error. The last call
+//     does not run then, nor does one whose arguments are not a whole object. Without calls, the
+//     turn ends with [ErrCutOff].
+//   - After a refusal or a content filter, no call may run. Return an error, or set CutOff in every
+//     call, as ParseCalls does.
+//   - If the provider has only paused the turn, ask it to continue before you return, and limit how
+//     often you do so. The agent would take the message for the answer, and [Config.MaxSteps] does
+//     not count those requests.
+//   - Set Usage if the provider counts tokens. Its Input includes the tokens from a cache, which it
+//     does not show separately.
+//
+// These rules are for the conversation that it gets:
+//
+//   - The Native of a message can be that of another provider, so mark your own and ignore the rest.
+//   - The log repairs the IDs, names and arguments in Calls, but does not touch Native. So send the
+//     calls from Calls. Their IDs can still have characters that your provider refuses.
+//   - Earlier messages change when the agent shortens the conversation, and the tools can change too.
+//     If the provider binds signed reasoning to what came before it, leave out reasoning that no
+//     longer fits.
+//   - Each request repeats the conversation. Some providers cache it only if you ask them to.
+//
+// And these are for errors:
+//
 //   - If the conversation is too long, return an error that wraps [ErrTooLong]. Do so also if
 //     that is only a likely cause: the agent keeps a cut only if the shorter request succeeds.
 //   - Any other error ends the turn. So first repeat a request that can succeed later: the provider
-//     is busy, has failed, or cannot be reached. Do not repeat it after the first call of Stream,
-//     because the user would see the text twice.
+//     is busy, has failed, or cannot be reached. SDKs do not repeat a request whose stream has begun,
+//     and some repeat none by default.
+//   - After the first call of Stream, do not repeat the request, because the user would see the text
+//     twice. Return the text so far as a message that is cut off.
 //   - Return soon after ctx is done.
 type Model func(ctx context.Context, r Request) (session.Message, error)
 
@@ -277,14 +302,26 @@ func (t *turn) generate(s *step) (session.Message, error) {
 	m.Role, m.Results = session.RoleAssistant, nil
 	if m.CutOff {
 		m.Calls = slices.Clone(m.Calls)
+		withdrawn := withdrawsCalls(m.StopReason)
 		for i, c := range m.Calls {
 			// A server can interleave the pieces of calls, so any of them can be incomplete.
 			whole := strings.HasPrefix(strings.TrimSpace(c.Arguments), "{") && json.Valid([]byte(c.Arguments))
-			m.Calls[i].CutOff = c.CutOff || !whole || i == len(m.Calls)-1
+			m.Calls[i].CutOff = c.CutOff || withdrawn || !whole || i == len(m.Calls)-1
 		}
 	}
 	_, err = t.log.Append(session.Event{Type: session.Responded, At: s.at, Message: &m})
 	return m, err
+}
+
+// withdrawsCalls reports whether a message that ends for this reason is refused or filtered. Only
+// [tool.ParseCalls] knows the reasons, so it is asked about the first of two whole calls.
+func withdrawsCalls(reason string) bool {
+	if strings.Contains(reason, " ") { // the text of an error can mention a filter for any reason
+		return false
+	}
+	const call = `{"type":"tool_use","name":"f","input":{}}`
+	calls, err := tool.ParseCalls(fmt.Appendf(nil, `{"stop_reason":%q,"content":[%s,%[2]s]}`, reason, call))
+	return err == nil && calls[0].CutOff
 }
 
 // recordCancel adds the cancel of the turn to the log, unless it is there already or the turn is not open.

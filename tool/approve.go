@@ -21,8 +21,9 @@ type approval struct {
 	allowedTool *Tool    // a person has allowed the call of this tool; nil: nobody has
 
 	// last is the last question that was asked, which can also be the one that hands the call out. The
-	// creator restores it in a resumption, and whoever asks replaces it. It is atomic, and its value is
-	// never changed, because Settled describes a pending call while an abandoned asker goes on.
+	// creator restores it in a resumption, whoever asks replaces it, and whoever calls the policy clears
+	// it if it is outdated. It is atomic, and its value is never changed, because Settled describes a
+	// pending call while an abandoned asker goes on.
 	last atomic.Pointer[askedQuestion]
 
 	// The creator sets these, and they never change. They let [Lane.Cancel] end a question that is
@@ -297,7 +298,9 @@ func (j *job) takeAnswer(a Answer) {
 	if err == nil {
 		asked.Answer = &a
 		j.approval.setAsked(asked)
-		j.handOver.receive(a.Result)
+		if asked.External {
+			j.handOver.receive(a.Result)
+		}
 		return
 	}
 	err = fmt.Errorf("answer of Approve about %s: %w", j.name, err)

@@ -19,8 +19,9 @@ type execution struct {
 	// if the lane has not started the call. The driver sets it right before the runner starts.
 	placeInStarts *starts.Call
 
-	// The runner writes these, and the driver reads the first three in Settled. They are atomic because
-	// the runner can be abandoned by then, and because middleware can run a body several times at once.
+	// Only the runner writes these. Settled reads failed and token, and [Lane.complete] reads bodyStarted.
+	// They are atomic because the runner can be abandoned by then, and because middleware can run a body
+	// several times at once.
 	bodyStarted atomic.Bool   // middleware has called the body, so the call may have had an effect
 	failed      atomic.Bool   // see [Spec.Failed]
 	token       atomic.Uint64 // see [Result.FencingToken]

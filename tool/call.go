@@ -61,6 +61,9 @@ func ParseCalls(response []byte) ([]Call, error) {
 	if err := p.response(bytes.TrimPrefix(response, []byte("\uFEFF"))); err != nil {
 		return nil, fmt.Errorf("parse calls: %w", err)
 	}
+	for i := range p.calls {
+		p.calls[i].CutOff = p.calls[i].CutOff || p.withdrawn
+	}
 	return p.calls, nil
 }
 
@@ -68,7 +71,8 @@ func ParseCalls(response []byte) ([]Call, error) {
 type parser struct {
 	calls []Call
 	cause string // of a failure, in the words of the provider
-	code  string // of a failure, if the provider gives one beside the reason for the end
+
+	withdrawn bool // by a refusal or a content filter, so that no call may run
 
 	// bare has the indexes of calls that look as they do in a stream before their arguments come.
 	bare []int
@@ -94,7 +98,7 @@ func (p *parser) response(v jsontext.Value) error {
 		return p.own(calls)
 	}
 	p.cause = cmp.Or(textAt(o["error"], "message"), textAt(o["error"]))
-	p.code = cmp.Or(textAt(o["error"], "code"), textAt(o["incomplete_details"], "reason"))
+	p.noteReasons(textAt(o["error"], "code"), textAt(o["error"], "type"), textAt(o["incomplete_details"], "reason"))
 	ended, err := p.provider(o)
 	if err != nil {
 		return err
@@ -103,7 +107,13 @@ func (p *parser) response(v jsontext.Value) error {
 	if err != nil {
 		return err
 	}
+	p.noteReasons(reason)
 	return p.end(reason)
+}
+
+// noteReasons looks for a withdrawal among the reasons and error codes of a response.
+func (p *parser) noteReasons(reasons ...string) {
+	p.withdrawn = p.withdrawn || slices.ContainsFunc(reasons, withdrawal.MatchString)
 }
 
 // provider reads a response in the form that its members show, and returns why it has ended.
@@ -175,9 +185,8 @@ func (p *parser) end(reason string) error {
 		why := strings.Trim(reason+": "+p.cause, ": ")
 		return fmt.Errorf("the provider has not completed the response: %s", clip.Shorten(why, 300))
 	}
-	isWithdrawn := withdrawn.MatchString(reason) || withdrawn.MatchString(p.code)
 	for i, c := range p.calls { // some servers write several calls at once
-		if isWithdrawn || i == len(p.calls)-1 || !jsontext.Value(c.Arguments).IsValid(rawjson.Lenient...) {
+		if i == len(p.calls)-1 || !jsontext.Value(c.Arguments).IsValid(rawjson.Lenient...) {
 			p.calls[i].CutOff = true
 		}
 	}
@@ -192,11 +201,11 @@ var complete = []string{
 
 // failed matches the reasons of responses that have failed, are not finished, or were filtered.
 var failed = regexp.MustCompile(`(?i)fail|error|malformed|unexpected|missing|too_many|insufficient|` +
-	`abort|cancel|queued|in_progress|other$|disabled|^language$|` + withdrawn.String())
+	`abort|cancel|queued|in_progress|other$|disabled|^language$|` + withdrawal.String())
 
-// withdrawn matches the reasons and error codes of a refusal or a content filter.
-var withdrawn = regexp.MustCompile(`(?i)filter|safety|refusal|guardrail|recitation|blocklist|` +
-	`prohibited|spii|armor|escalation|sensitive|policy`)
+// withdrawal matches the reasons and error codes of a refusal or a content filter.
+var withdrawal = regexp.MustCompile(`(?i)filter|safety|refusal|guardrail|recitation|blocklist|` +
+	`prohibited|spii|armor|escalation|sensitive|policy|invalid_prompt`)
 
 // own reads keywave's own form. It refuses unknown names, because with a misspelt name the arguments would be missing.
 func (p *parser) own(calls jsontext.Value) error {
@@ -218,7 +227,7 @@ func (p *parser) choices(v jsontext.Value) (ended jsontext.Value, err error) {
 			return errors.New("there is more than one choice: pass the message of one")
 		}
 		ended, p.cause = choice["finish_reason"], cmp.Or(p.cause, textAt(choice["error"], "message"))
-		p.code = cmp.Or(p.code, textAt(choice["error"], "code"))
+		p.noteReasons(textAt(choice["error"], "code"), textAt(choice["native_finish_reason"]))
 		o, err := members(choice["message"])
 		if err != nil {
 			return err
@@ -287,6 +296,7 @@ func (p *parser) message(o object) error {
 	if role, err := text(o["role"]); err != nil || role != "" && role != "assistant" {
 		return errors.Join(err, errors.New("it is not a message of the assistant"))
 	}
+	p.withdrawn = p.withdrawn || textAt(o["refusal"]) != ""
 	if o["content"].Kind() == '[' {
 		if err := p.items(o["content"]); err != nil {
 			return err
@@ -363,6 +373,8 @@ func (p *parser) items(v jsontext.Value) error {
 			return errors.Join(err, p.add(o["call_id"], o["name"], o["arguments"], status != "" && !slices.Contains(complete, status)))
 		case kind == "tool_use":
 			return p.add(o["id"], o["name"], o["input"], false)
+		case kind == "refusal", kind == "message" && hasRefusal(o["content"]):
+			p.withdrawn = true
 		case kind == "fallback": // the model before it has refused, and another one starts again
 			p.calls, p.bare = p.calls[:0], nil
 		case kind == "custom_tool_call", kind == "custom":
@@ -373,6 +385,19 @@ func (p *parser) items(v jsontext.Value) error {
 		}
 		return nil
 	})
+}
+
+// hasRefusal reports whether the content of a message of the Responses API has a refusal.
+func hasRefusal(content jsontext.Value) bool {
+	if content.Kind() != '[' {
+		return false
+	}
+	for _, part := range rawjson.Entries(content) {
+		if textAt(part, "type") == "refusal" {
+			return true
+		}
+	}
+	return false
 }
 
 func (p *parser) add(id, name, arguments jsontext.Value, cutOff bool) (err error) {

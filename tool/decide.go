@@ -83,7 +83,11 @@ func (j *job) decide(ctx context.Context) (ask *Question, refusal *Result) {
 		return j.deny(NotRun, j.blamePause())
 	}
 	if j.followsPending() {
-		j.turn.postpone() // it may yet be asked about, and a rejection would apply to later calls
+		// It may yet be asked about, and a rejection would apply to later calls. With AskFirst, that
+		// was decided before the first call started.
+		if !j.turn.hasEnded() {
+			j.turn.postpone()
+		}
 		return j.deny(Pending, nil)
 	}
 	if j.call.invalid() { // its tool can be missing only for now

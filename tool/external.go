@@ -24,7 +24,9 @@ import (
 type handOver struct {
 	// state says whether the call is out. The asker hands the call out, and the driver can abandon the
 	// asker and settle the call at the same moment. Each swaps the state, so only one of them wins.
-	// In a resumption, the creator restores it.
+	// The asker also takes the call back after a rejection. If it is abandoned by then, Settled may
+	// still say that the call may have run, which is the safe side. In a resumption, the creator
+	// restores the state.
 	state atomic.Int32
 
 	// result is what has come back, or nil. The asker writes it, or the creator in a resumption. It is
@@ -32,10 +34,6 @@ type handOver struct {
 	result atomic.Pointer[Result]
 
 	wasOut bool // the call was handed out before the resumption; the creator sets it
-
-	// seenWork is how much of [Lane.outsideWork] the call's look-up has seen. Every call has this, also
-	// one that is not external. Only the driver uses it.
-	seenWork int
 }
 
 // The states of a handOver.
@@ -101,8 +99,8 @@ func (j *job) noteOutsideWork() {
 // missesOutsideWork reports whether an external call may have changed the answer of the look-up
 // since this method was last called.
 func (j *job) missesOutsideWork() bool {
-	work := j.lane.outsideWork[j.handOver.seenWork:]
-	j.handOver.seenWork += len(work)
+	work := j.lane.outsideWork[j.seenWork:]
+	j.seenWork += len(work)
 	if j.call.bound.lookup == nil {
 		return false
 	}

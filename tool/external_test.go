@@ -115,6 +115,12 @@ func TestT17AlwaysWaitsForAQuestionBehindAnExternalCall(t *testing.T) {
 	results, err := p.Run(t.Context(), tools, calls("scan", "cancel", "refund"))
 	require.ErrorIs(t, err, tool.ErrPending)
 	assert.Equal(t, []tool.Code{tool.Pending, tool.Pending, tool.Pending}, codes(results))
+
+	p.AskWhen = tool.AskFirst // then it is known at once that the cancel is allowed
+	session.Allow(cancel, "")
+	results, err = p.Run(t.Context(), tools, calls("scan", "cancel", "refund"), exec.Limit(1))
+	require.ErrorIs(t, err, tool.ErrPending)
+	assert.Equal(t, []tool.Code{tool.Pending, tool.Pending, ""}, codes(results))
 }
 
 func TestT17TheModelReadsTheValueOfAResultWithoutContent(t *testing.T) {

@@ -12,21 +12,22 @@ import (
 //
 // # The life of a call
 //
-//		            ┌─ Prepare ─┬──────────────────────────── Run ──┐
-//		Submit ─────┤           ├─ Approve: ask a person ──── Run ──┤
-//		Resume ─────┤           ├─ Approve: (ask,) hand out ────────┼─ Settled ─ Commit
-//		            │           └─ refuse ──────────────────────────┤
-//		            └─ cancelled before its turn ───────────────────┘
+//			            ┌─ Prepare ─┬──────────────────────────── Run ──┐
+//			Submit ─────┤           ├─ Approve: ask a person ──── Run ──┤
+//			Resume ─────┤           ├─ Approve: (ask,) hand out ────────┼─ Settled ─ Commit
+//			            │           └─ refuse ──────────────────────────┤
+//			            └─ cancelled before its turn ───────────────────┘
 //
-//	 1. Lookup and Classify give the call its tool and its claims (binding.go). The lane repeats them
-//	    while the call waits for its turn.
-//	 2. Prepare checks the earlier calls and asks the policy (decide.go). The lane calls it again if
-//	    the call has waited since.
-//	 3. Approve asks a person if the policy wants that (approve.go). If the tool is external, Approve
-//	    then hands the call out and waits for its result (external.go). Such a call skips step 4.
-//	 4. Run runs the middleware and the body (body.go).
-//	 5. Settled turns what has happened into a result. Commit reviews that result and delivers it, in
-//	    the model's order (settle.go). Every call gets here, from whichever step it has stopped in.
+//		 1. Lookup and Classify give the call its tool and its claims (binding.go). The lane repeats them
+//		    while the call waits for its turn.
+//		 2. Prepare checks the earlier calls and asks the policy (decide.go). The lane calls it again if
+//		    the call has waited since.
+//		 3. Approve asks a person if the policy wants that (approve.go). If the tool is external, Approve
+//		    then hands the call out and waits for its result (external.go). Such a call skips step 4.
+//		 4. Run runs the middleware and the body (body.go).
+//		 5. Settled turns what has happened into a result. Commit reviews that result and delivers it, in
+//		    the model's order (settle.go). Every call gets here, from whichever step it has stopped in,
+//	    unless the lane fails. [Lane.complete] then gives it a result.
 //
 // A call pauses if its answer is postponed, or if it conflicts with an earlier call that has paused.
 // To the lane, that is a refusal like any other: the job ends, and its result has the code [Pending].
@@ -47,11 +48,13 @@ import (
 //     ask a question itself, and then no asker exists at that time.
 //   - The runner is the goroutine that runs Run. Goroutines that the body starts count as the runner.
 //
+// Look-ups run on further goroutines, but write only their answer, which is atomic (lookup.go).
+//
 // The lane starts the asker or the runner after the driver's last write, and lets the driver go on
-// with the job only when that goroutine has returned. So they take turns, and need no lock. There is
-// one exception: after [exec.GracePeriod], the driver abandons the goroutine, and calls Settled and
-// Commit beside it. Every field that one side may then write and the other may read is atomic or has
-// a lock.
+// with the job only when that goroutine has returned. So they take turns, and need no lock. There are
+// two exceptions. After [exec.GracePeriod], the driver abandons the goroutine, and calls Settled and
+// Commit beside it. And a goroutine that a body has started can outlive Run. Every field that one side
+// may then write and the other may read is atomic or has a lock.
 //
 // [Pipeline.Finish] makes jobs without a lane, and its caller is both their creator and their driver.
 type job struct {
@@ -63,9 +66,12 @@ type job struct {
 	name    string    // for the model
 	turn    *turn     // in the sequence of questions, which has its own lock; nil: there is none
 
-	// call is what hooks see. The creator sets it. The driver replaces it in Lookup and Classify, when
-	// no asker or runner exists. It never changes the Invocation itself, because hooks may keep that.
+	// call is what hooks see. The creator sets it. The driver replaces it in Lookup and Classify, and in
+	// Settled if the call was never prepared. No asker or runner exists at those times. The driver never
+	// changes the Invocation itself, because hooks may keep that.
 	call *Invocation
+
+	seenWork int // how much of [Lane.outsideWork] the look-up has seen; only the driver uses it
 
 	binding        binding       // binding.go
 	deadline       deadline      // deadline.go

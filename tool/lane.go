@@ -265,7 +265,8 @@ func (l *Lane) waits(e exec.Event) {
 	}
 }
 
-// A message holds the calls that a model has made at once.
+// A message holds the calls that a model has made at once. The creator of its jobs fills it in, and
+// after that only the driver uses asked, precedents and the counts for the budget.
 type message struct {
 	jobs  []*job
 	done  func(i int, r Result) // can be nil

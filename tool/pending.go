@@ -15,7 +15,8 @@ import (
 // [Pending], and the others finish. [Pipeline.Run] then returns all results and ErrPending, and
 // holds nothing. Store the calls and the results, only then show the questions, and go on with
 // [Pipeline.Resume], or leave all that to package harness/service. Unrelated calls pass a pending
-// one under every [AskWhen] and limit.
+// one under every [AskWhen] and limit. With [Pipeline.SkipDependents], those that need an approval
+// can still have to wait, because questions then keep the model's order.
 //
 // A call that a body makes, such as that of a program, cannot be postponed, because the body cannot
 // be stored. It ends with [ApprovalUnavailable]. A body that runs a message with a Pipeline of its

@@ -106,6 +106,15 @@ func (t *turn) end() {
 	t.advance()
 }
 
+func (t *turn) hasEnded() bool {
+	if t == nil {
+		return true
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.ended
+}
+
 // postpone notes that it stays undecided whether the call may run.
 func (t *turn) postpone() {
 	if t == nil {

@@ -13,7 +13,7 @@ import (
 
 // An ending holds the result of a call.
 //
-// Only the driver writes it, in Settled and Commit, except that the creator sets the result of a call
+// Only the driver writes it, in Settled and Commit, except that the creator fills it in for a call
 // that needs no Settled: one that had finished before a resumption, or one of [Pipeline.Finish]. The
 // asker and the runner never use it. [Lane.complete] reads it after the driver has ended.
 type ending struct {

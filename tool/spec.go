@@ -131,6 +131,9 @@ type Spec[In, Out any] struct {
 	// does not see it: use the Policy and the Review. A result is kept even if the tool was removed
 	// meanwhile, and the Review then gets an Invocation without a Tool.
 	//
+	// Later calls repeat their look-ups after the work, one after another unless the message was
+	// paused meanwhile.
+	//
 	// If the message ends first, or Approve fails, the model reads that the call may have had an
 	// effect. That also happens if Approve postpones a call that a body has made. Without an
 	// Approve, the call is [NotRun]. The timeouts bound a wait in Approve, but a postponed question

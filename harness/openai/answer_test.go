@@ -158,7 +158,9 @@ func TestNoCallOfAWithdrawnAnswerRuns(t *testing.T) {
 		"filter as error":   {chat(`{"error":{"code":"content_filter","message":"No."}}`), true},
 		"filter, Responses": {incomplete("content_filter"), true},
 		"limit":             {chat(`{"choices":[{"finish_reason":"length"}]}`), false},
-		"other error":       {chat(`{"error":{"code":"timeout","message":"Late."}}`), false},
+		"other error":       {chat(`{"error":{"code":"timeout","message":"Retry policy exhausted."}}`), false},
+		"filter as type":    {chat(`{"error":{"type":"content_filter","message":"No."}}`), true},
+		"refusal":           {chat(`{"choices":[{"delta":{"refusal":"No."},"finish_reason":"stop"}]}`), true},
 		"limit, Responses":  {incomplete("max_output_tokens"), false},
 	} {
 		m, _, err := ask(t, c.server)

@@ -32,6 +32,8 @@ type delta struct {
 
 func (d delta) said() string { return string(d.Content.Text + d.Content.Refusal + d.Refusal) }
 
+func (d delta) refuses() bool { return d.Content.Refusal+d.Refusal != "" }
+
 // A text is a string. Some servers send an array of parts instead, or an object, which is kept as JSON.
 type text string
 
@@ -106,6 +108,7 @@ func (a *answer) addChoice(c choice) {
 	said := ""
 	if c.Delta != nil {
 		said, a.deltas = c.Delta.said(), true
+		a.refused = a.refused || c.Delta.refuses()
 		for _, p := range c.Delta.ToolCalls {
 			a.addPiece(a.call(p), p)
 		}
@@ -114,6 +117,7 @@ func (a *answer) addChoice(c choice) {
 	}
 	if c.Message != nil {
 		all := c.Message.said()
+		a.refused = a.refused || c.Message.refuses()
 		if rest, continues := strings.CutPrefix(all, a.text.String()); all != "" && (continues || !a.deltas) {
 			said = rest
 		}

@@ -52,13 +52,14 @@ func isUnexplained(err error) bool {
 	return meaning == plainRefusal
 }
 
-// codeOf returns the code in an error of the server, or "".
+// codeOf returns the code and the type of an error, which can name a content filter. Its text is
+// left out, because that can mention a filter or a policy for any reason.
 func codeOf(err error) string {
 	s, ok := errors.AsType[*serverError](err)
 	if !ok {
-		return ""
+		return "error"
 	}
-	return s.member("code")
+	return "error " + s.member("code") + " " + s.member("type")
 }
 
 // kindOf returns the exported error that applies, or nil.

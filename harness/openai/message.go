@@ -3,7 +3,6 @@ package openai
 import (
 	"cmp"
 	"encoding/json"
-	"strings"
 
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
@@ -40,10 +39,13 @@ func (a *answer) judgeCalls(cutOff bool) ([]tool.Call, error) {
 		toolCalls = append(toolCalls, object{"id": c.id, "type": c.kind, "function": function})
 	}
 	messages := []object{{"tool_calls": toolCalls, "content": a.otherParts, "function_call": object{"name": a.legacyName}}}
+	if a.refused {
+		messages[0]["refusal"] = "yes"
+	}
 	if a.severalChoices {
 		messages = append(messages, object{})
 	}
-	reason := strings.TrimSpace(a.reason + " " + a.errorCode)
+	reason := cmp.Or(a.endCode, a.reason)
 	if cutOff && len(a.calls) == 0 {
 		reason = "length" // a harness.Model reports no error for an early end, whatever its cause
 	}

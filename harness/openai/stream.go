@@ -32,7 +32,9 @@ type answer struct {
 	latest map[label]*call
 	usage  session.Usage
 
-	errorCode string // of an error that has ended the message; it can name a content filter
+	// endCode takes the place of the reason for [tool.ParseCalls], if that is the text of an error.
+	endCode string
+	refused bool // some of the text is a refusal
 
 	thoughts
 	deltas    bool              // the server has sent one

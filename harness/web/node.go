@@ -79,6 +79,9 @@ func callNode(c *session.Call) node {
 		n.Wait = &session.Wait{Text: "the approval of an earlier call"} // unless it has a question
 		return n
 	}
+	if c.External && n.Started == 0 && c.Result != nil && c.Result.Code.MayHaveRun() {
+		n.Started = n.Asked // it has no body, and its work began when it was handed out
+	}
 	o := outcome.Of(c)
 	n.Exit, n.Lines = o.Exit, strings.Join(o.Lines, "\n")
 	if o.Change != nil {

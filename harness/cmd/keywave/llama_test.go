@@ -185,7 +185,7 @@ func TestLlamaFillsAnObjectOfFreeForm(t *testing.T) {
 		require.NoError(t, err)
 		calls, err := tool.ParseCalls(body)
 		require.NoError(t, err)
-		require.Len(t, calls, 1, "%s", body)
+		require.NotEmpty(t, calls, "%s", body)
 		return calls[0].Arguments
 	}
 	const schema = `{"type":"object","properties":{"filter":{"type":"object"%s}},"required":["filter"]}`

@@ -23,6 +23,8 @@ func status(c *session.Call) string {
 		return "  " + o.Change.Size() + ", " + short(c.Settled.Sub(c.Started))
 	case c.Result != nil && !c.Started.IsZero():
 		return "  " + short(c.Settled.Sub(c.Started))
+	case c.Result != nil && c.External:
+		return "  " + short(c.Settled.Sub(c.Asked))
 	case c.Progress != "" && len(o.Lines) == 0:
 		return "  runs: " + command.Line(c.Progress)
 	case !c.Started.IsZero():
