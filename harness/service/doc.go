@@ -56,8 +56,8 @@
 //
 // A read or a write that fails is repeated for 15 seconds, with pauses that grow to 2 seconds. If the
 // start of a call cannot be stored by then, no more calls start. A request tries to store its results
-// for 5 minutes, even beyond its deadline. They count unless another request has taken it for dead
-// first.
+// for 5 minutes, even beyond its deadline. A request that finds an expired lease gives them up to
+// 4 seconds to arrive, unless its own deadline is too near. After that, it takes the other for dead.
 //
 // # The stored form
 //

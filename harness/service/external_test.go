@@ -151,6 +151,8 @@ func TestAResultThatCannotBeKeptAfterACrashIsAnError(t *testing.T) {
 		}
 		_, err := svc.Answer(t.Context(), "chat", question, tool.Answer{Result: &tool.Result{Value: []byte("{")}})
 		assert.ErrorContains(t, err, "not valid")
+		_, err = svc.Answer(t.Context(), "chat", question, yes)
+		assert.ErrorContains(t, err, "needs a Result")
 
 		m, err := svc.Answer(t.Context(), "chat", question, printed)
 		require.NoError(t, err)

@@ -60,15 +60,20 @@ func (s *Service) load(ctx context.Context, conversation string) (*request, erro
 			return nil, errors.New("a tool or a hook cannot use its own conversation, which waits for it")
 		}
 	}
+	readableSince := time.Now()
 	for ctx.Err() == nil {
 		err := retry(ctx, leaseTime, func() (err error) {
 			r.state, r.version, err = r.read(ctx)
+			if err != nil {
+				readableSince = time.Now()
+			}
 			return err
 		})
 		if err != nil {
 			return nil, err
 		}
-		if time.Now().After(r.state.LeasedUntil) {
+		leaseIsOver := time.Now().After(r.state.LeasedUntil)
+		if leaseIsOver && !r.state.mayStillGetResults(ctx, readableSince) {
 			r.grants = hooks.NewGrants(r.state.Always)
 			return r, nil
 		}
@@ -78,6 +83,20 @@ func (s *Service) load(ctx context.Context, conversation string) (*request, erro
 		}
 	}
 	return nil, context.Cause(ctx)
+}
+
+// mayStillGetResults reports whether the request whose lease is over may be alive, and about to store
+// its results. After an outage, it can be pausing between two attempts. To take over during that pause
+// would replace the results of finished calls with INTERRUPTED.
+func (s *state) mayStillGetResults(ctx context.Context, readableSince time.Time) bool {
+	// The outage can have lasted for one pause beyond the last read that has failed.
+	enough := readableSince.Add(2 * maxPause)
+	deadline, hasDeadline := ctx.Deadline()
+	if hasDeadline && deadline.Before(enough.Add(maxPause)) { // it would never get to take over
+		return false
+	}
+	hasGivenUp := time.Since(s.LeasedUntil) > outageTime
+	return !hasGivenUp && time.Now().Before(enough)
 }
 
 // keyOf returns the key of a conversation in the tenant of ctx.

@@ -2,10 +2,12 @@ package service_test
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/harness/service"
 )
@@ -61,4 +63,36 @@ func TestAnUnreadableConversationIsRefusedAtOnce(t *testing.T) {
 		assert.ErrorContains(t, err, "cannot be read")
 		assert.Zero(t, time.Since(start))
 	})
+}
+
+// The call finishes during the outage, and the lease runs out.
+func TestResultsAreNotOvertakenAfterAnOutage(t *testing.T) {
+	for length := 30 * time.Second; length < 34*time.Second; length += 300 * time.Millisecond {
+		for _, readerComes := range []time.Duration{length - 10*time.Second, length + 100*time.Millisecond} {
+			inShop(t, func(t *testing.T, s *shop) {
+				down := outage{s.store, time.Now().Add(time.Second), time.Now().Add(length)}
+				go func() { _, _ = s.processOn(down).Run(t.Context(), "chat", calls("close 2")) }()
+				time.Sleep(readerComes)
+				m, err := s.processOn(down).Last(t.Context(), "chat")
+				require.NoError(t, err)
+				assert.Equal(t, []string{"close 2"}, outcomes(m))
+				time.Sleep(time.Minute)
+			})
+		}
+	}
+}
+
+func TestNobodyWaitsForResultsThatCannotComeInTime(t *testing.T) {
+	for _, c := range []struct{ age, timeout time.Duration }{{time.Hour, time.Minute}, {time.Minute, time.Second}} {
+		inShop(t, func(t *testing.T, s *shop) {
+			s.plant(fmt.Appendf(nil, `{"format":"keywave-conversation/1","leasedUntil":%q}`,
+				time.Now().Add(-c.age).Format(time.RFC3339)))
+			ctx, cancel := context.WithTimeout(t.Context(), c.timeout)
+			defer cancel()
+			start := time.Now()
+			_, err := s.process().Last(ctx, "chat")
+			assert.NoError(t, err)
+			assert.Zero(t, time.Since(start))
+		})
+	}
 }

@@ -135,7 +135,8 @@ func (s *Service) Questions(ctx context.Context, conversation string) ([]Questio
 //
 // If the process that worked on the message has died, Answer runs nothing and returns the results
 // of the message. These include the result in the answer. If no call can take that result, the
-// error wraps ErrNoQuestion, and [Service.Last] returns the results.
+// error wraps ErrNoQuestion, and [Service.Last] returns the results. Once the message has ended,
+// the results of its other external calls get ErrNoQuestion too.
 func (s *Service) Answer(ctx context.Context, conversation, question string, answer tool.Answer) (Message, error) {
 	return s.serve(ctx, conversation, func(ctx context.Context, r *request) (Message, error) {
 		if r.state.abandoned() {
@@ -168,6 +169,9 @@ func (s *Service) answerAbandoned(ctx context.Context, r *request, question stri
 	external, err := resultIn(answer)
 	if err != nil {
 		return Message{}, err
+	}
+	if external == nil && answer.Allow && r.state.handedOutWith(question) != nil {
+		return Message{}, errors.New("the question is an external call, which needs a Result and no approval")
 	}
 	if external != nil {
 		kept := r.state.receive(question, *external)

@@ -144,14 +144,22 @@ func (s *state) resume(interrupted []tool.Result, question string, external *too
 	}
 }
 
+// handedOutWith returns the entry of the external call that a question has handed out, or nil.
+func (s *state) handedOutWith(question string) *entry {
+	i := slices.IndexFunc(s.Entries, func(e entry) bool { return e.HandedOut == question })
+	if question == "" || i < 0 {
+		return nil
+	}
+	return &s.Entries[i]
+}
+
 // receive gives an abandoned message the result of an external call. It reports whether the call
 // has a result now, which can also be from an earlier attempt to answer the question.
 func (s *state) receive(question string, result tool.Result) bool {
-	i := slices.IndexFunc(s.Entries, func(e entry) bool { return e.HandedOut == question })
-	if question == "" || i < 0 {
+	e := s.handedOutWith(question)
+	if e == nil {
 		return false
 	}
-	e := &s.Entries[i]
 	if !e.Final && e.Result.Code == tool.Interrupted {
 		e.Result = result
 	}
