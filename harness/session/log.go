@@ -37,7 +37,8 @@ type Log struct {
 }
 
 // Open opens the log in a file, or creates it. The file is locked until Close, or until the process ends: if another Log
-// writes to it, the error wraps [ErrLocked]. Readers need no lock, see [Read].
+// writes to it, the error wraps [ErrLocked]. To wait for the file instead, use [Lead]. Readers need no
+// lock, see [Read].
 //
 // If the process or the machine has crashed, the file can end with a part of an event. The next
 // write replaces it. A file that is no log, or is damaged before its last write, stays as it is,
