@@ -2,8 +2,11 @@ package openai_test
 
 import (
 	"context"
+	"net/http"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/internal/oddtools"
@@ -36,5 +39,24 @@ func agentLoop(api openai.API) oddtools.Loop {
 			return "", err
 		}
 		return agent.Ask(ctx, "Go.")
+	}
+}
+
+func TestTheAgentSurvivesMishaps(t *testing.T) {
+	for api, provider := range map[openai.API]oddtools.Provider{openai.Chat: oddtools.Chat, openai.Responses: oddtools.Responses} {
+		t.Run(string(api), func(t *testing.T) {
+			provider.TestMishaps(t, func(t *testing.T, client *http.Client, tools tool.Tools) oddtools.Say {
+				model, err := openai.New(openai.Config{Model: "m", BaseURL: oddtools.URL, API: api, Client: client})
+				require.NoError(t, err)
+				log := session.OpenMemory()
+				t.Cleanup(func() { log.Close() })
+				agent, err := harness.New(t.Context(), log, harness.Config{Model: model, Tools: tools})
+				require.NoError(t, err)
+				return func(ctx context.Context, text string) error {
+					_, err := agent.Ask(ctx, text)
+					return err
+				}
+			})
+		})
 	}
 }

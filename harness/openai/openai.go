@@ -10,6 +10,24 @@
 // Ollama drops the beginning of a conversation that exceeds its window, which can be as small as
 // 4,096 tokens. Start it with OLLAMA_CONTEXT_LENGTH=64000 or more.
 //
+// # Gemini and Claude
+//
+// Google offers Gemini through chat completions too. Set the agent's Window to the model's context
+// length, because Gemini can answer an overlong request like one that exceeds a quota:
+//
+//	model, err := openai.New(openai.Config{
+//		Model:   "gemini-2.5-pro",
+//		BaseURL: "https://generativelanguage.googleapis.com/v1beta/openai",
+//		APIKey:  os.Getenv("GEMINI_API_KEY"),
+//	})
+//	agent, err := harness.New(ctx, log, harness.Config{Model: model, Tools: tools, Window: 1_000_000})
+//
+// Images and thought signatures are sent, but PDFs are not. For Vertex, pass a Client that renews
+// its tokens.
+//
+// For Claude, use the module harness/kwanthropic. Anthropic's own compatible endpoint is meant only
+// for trying its models, and does not cache the conversation.
+//
 // # Failures
 //
 // If the server fails or stays silent, or the connection breaks, a request is sent up to four
@@ -151,7 +169,7 @@ func (m *model) generate(ctx context.Context, r harness.Request) (session.Messag
 		}
 		pause, again := pauseAfter(err, attempt)
 		if a.text.Len() > 0 || !again && len(a.calls) > 0 {
-			a.reason, a.errorCode = m.describe(err), codeOf(err)
+			a.reason, a.endCode = m.describe(err), codeOf(err)
 			return m.message(&a) // it counts as cut off
 		}
 		if next := m.workAround(err, r, w, body); next != w {

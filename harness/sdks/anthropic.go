@@ -4,37 +4,36 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
+	"slices"
 
 	"github.com/anthropics/anthropic-sdk-go"
 
 	"github.com/keywave-go/keywave/tool"
 )
 
-// AskAnthropicModel asks a question and runs the calls of the model until it answers.
-func AskAnthropicModel(ctx context.Context, client anthropic.Client, tools tool.Tools, model, question string) (answer string, err error) {
-	request, err := anthropicRequest(tools, model, question)
-	if err != nil {
-		return "", err
-	}
+// converseAnthropic asks the model and runs its calls until it answers. It adds all messages to the request.
+func converseAnthropic(ctx context.Context, client anthropic.Client, tools tool.Tools, request *anthropic.MessageNewParams) (answer string, err error) {
 	for {
-		message, err := client.Messages.New(ctx, request)
+		message, err := client.Messages.New(ctx, *request)
 		if err != nil {
 			return "", err
-		}
-		request.Messages = append(request.Messages, message.ToParam())
-		if message.StopReason == anthropic.StopReasonPauseTurn {
-			continue // not the answer yet: Anthropic goes on when it gets the message back
 		}
 		calls, err := tool.ParseCalls([]byte(message.RawJSON()))
 		if err != nil {
 			return "", err
 		}
-		done, _ := tool.Run(ctx, tools, calls) // after a cancel, the next request returns the error
-		results := anthropicResults(calls, done)
+		request.Messages = append(request.Messages, anthropicReply(message)...)
+		if message.StopReason == anthropic.StopReasonPauseTurn {
+			continue // not the answer yet: Anthropic goes on when it gets the message back
+		}
+		results, err := runCalls(ctx, tools, calls)
 		if len(results) == 0 {
 			return anthropicText(message), nil
 		}
-		request.Messages = append(request.Messages, anthropic.NewUserMessage(results...))
+		request.Messages = append(request.Messages, anthropic.NewUserMessage(anthropicResults(calls, results)...))
+		if err != nil {
+			return "", err
+		}
 	}
 }
 
@@ -74,9 +73,35 @@ func plainAnthropic(ctx context.Context, client anthropic.Client, tools []functi
 	}
 }
 
+// AskAnthropicModel asks a question and runs the calls of the model until it answers.
+func AskAnthropicModel(ctx context.Context, client anthropic.Client, tools tool.Tools, model, question string) (answer string, err error) {
+	request, err := anthropicRequest(tools, model, question)
+	if err != nil {
+		return "", err
+	}
+	return converseAnthropic(ctx, client, tools, &request)
+}
+
 // AskAnthropic is [AskAnthropicModel] with Claude Sonnet 5.5.
 func AskAnthropic(ctx context.Context, client anthropic.Client, tools tool.Tools, question string) (answer string, err error) {
 	return AskAnthropicModel(ctx, client, tools, anthropic.ModelClaudeSonnet5_5, question)
+}
+
+// anthropicReply returns a message for the history, or none if it is empty, which Anthropic refuses.
+func anthropicReply(message *anthropic.Message) []anthropic.MessageParam {
+	var content []anthropic.ContentBlockParamUnion
+	for _, block := range message.Content {
+		if block.Type == "fallback" { // the model so far has refused, and its calls get no results
+			content = slices.DeleteFunc(content, func(b anthropic.ContentBlockParamUnion) bool {
+				return b.OfToolUse != nil || b.OfThinking != nil || b.OfRedactedThinking != nil
+			})
+		}
+		content = append(content, block.ToParam())
+	}
+	if len(content) == 0 {
+		return nil
+	}
+	return []anthropic.MessageParam{anthropic.NewAssistantMessage(content...)}
 }
 
 // anthropicText joins the text of a message, which can have no block, or one for each citation.

@@ -14,15 +14,35 @@ import (
 //
 // The runner shows a tool no id, so calls with equal names and arguments can get each other's
 // results. It continues a paused turn by itself.
+//
+// The runner keeps the history, so it leaves more to you than the other loops do. It waits forever for
+// a tool that ignores its context, does not shorten huge results, and keeps empty or repeated IDs. After
+// a refusal it runs no call, but leaves the message in its history: remove it before you ask again.
+// Calls before a fallback block do not run either, and only the SDK's fallback middleware removes them.
+// To continue after an error, such as a cancel, keep a [guardedRunner] and use its Messages.
 func runAnthropicTools(ctx context.Context, client anthropic.Client, guard *adapter.Guard, tools []anthropic.BetaTool, params anthropic.BetaToolRunnerParams) (*anthropic.BetaMessage, error) {
+	return newGuardedRunner(client, guard, tools, params).run(ctx)
+}
+
+// A guardedRunner is a tool runner whose calls wait for their turns.
+type guardedRunner struct {
+	*anthropic.BetaToolRunner
+	guard *adapter.Guard
+	known map[string]bool // the names of the tools
+}
+
+func newGuardedRunner(client anthropic.Client, guard *adapter.Guard, tools []anthropic.BetaTool, params anthropic.BetaToolRunnerParams) guardedRunner {
 	var guarded []anthropic.BetaTool
 	known := map[string]bool{}
 	for _, t := range tools {
 		guarded = append(guarded, guardedTool{t})
 		known[t.Name()] = true
 	}
-	runner := client.Beta.Messages.NewToolRunner(guarded, params)
-	order := guard.NewOrder()
+	return guardedRunner{client.Beta.Messages.NewToolRunner(guarded, params), guard, known}
+}
+
+func (runner guardedRunner) run(ctx context.Context) (*anthropic.BetaMessage, error) {
+	order := runner.guard.NewOrder()
 	for {
 		// NextMessage runs the calls of the last message before it asks for the next one.
 		message, err := runner.NextMessage(context.WithValue(ctx, orderKey{}, order))
@@ -32,12 +52,12 @@ func runAnthropicTools(ctx context.Context, client anthropic.Client, guard *adap
 		if message == nil {
 			return runner.LastMessage(), nil
 		}
-		order = guard.NewOrder()
+		order = runner.guard.NewOrder()
 		for _, block := range message.Content {
 			if block.Type == "fallback" { // another model took over: the runner drops the calls so far
-				order = guard.NewOrder()
+				order = runner.guard.NewOrder()
 			}
-			if block.Type == "tool_use" && known[block.Name] {
+			if block.Type == "tool_use" && runner.known[block.Name] {
 				// The tool will get this, and not block.Input: the runner rounds long numbers.
 				arguments, _ := json.Marshal(block.AsToolUse().Input) // it was JSON before
 				order.Expect(adapter.Call{Name: block.Name, Arguments: string(arguments)})

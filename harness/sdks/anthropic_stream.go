@@ -16,25 +16,32 @@ func StreamAnthropic(ctx context.Context, client anthropic.Client, tools tool.To
 	if err != nil {
 		return "", err
 	}
+	return converseAnthropicStream(ctx, client, tools, &request, show)
+}
+
+// converseAnthropicStream is [converseAnthropic] with a stream.
+func converseAnthropicStream(ctx context.Context, client anthropic.Client, tools tool.Tools, request *anthropic.MessageNewParams, show func(text string)) (answer string, err error) {
 	for {
-		message, err := receiveAnthropic(ctx, client, request, show)
+		message, err := receiveAnthropic(ctx, client, *request, show)
 		if err != nil {
 			return "", err
-		}
-		request.Messages = append(request.Messages, message.ToParam())
-		if message.StopReason == anthropic.StopReasonPauseTurn {
-			continue // not the answer yet: Anthropic goes on when it gets the message back
 		}
 		calls, err := tool.ParseCalls([]byte(message.RawJSON()))
 		if err != nil {
 			return "", err
 		}
+		request.Messages = append(request.Messages, anthropicReply(message)...)
+		if message.StopReason == anthropic.StopReasonPauseTurn {
+			continue // not the answer yet: Anthropic goes on when it gets the message back
+		}
 		if len(calls) == 0 {
 			return anthropicText(message), nil
 		}
-		done, _ := tool.Run(ctx, tools, calls) // after a cancel, the next request returns the error
-		results := anthropic.NewUserMessage(anthropicResults(calls, done)...)
-		request.Messages = append(request.Messages, results)
+		results, err := runCalls(ctx, tools, calls)
+		request.Messages = append(request.Messages, anthropic.NewUserMessage(anthropicResults(calls, results)...))
+		if err != nil {
+			return "", err
+		}
 	}
 }
 

@@ -3,6 +3,7 @@ package sdks
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"io"
 
@@ -15,32 +16,70 @@ import (
 // their reasoning back, such as Gemini 3 and DeepSeek's thinking mode: the SDK drops it, and they
 // refuse the second request. For those, use package harness/openai, or [StreamGoogle] for Gemini.
 func StreamOpenAIChat(ctx context.Context, client openai.Client, tools tool.Tools, model, question string, show func(text string)) (answer string, err error) {
-	request := openai.ChatCompletionNewParams{Model: model}
-	request.Messages = append(request.Messages, openai.UserMessage(question))
-	for _, t := range tools.List() {
-		definition := openai.FunctionDefinitionParam{Name: t.Name, Description: openai.String(t.Description)}
-		if err := json.Unmarshal(t.Parameters, &definition.Parameters); err != nil {
-			return "", err
-		}
-		request.Tools = append(request.Tools, openai.ChatCompletionFunctionTool(definition))
+	request, err := chatRequest(tools, model, question)
+	if err != nil {
+		return "", err
 	}
+	return converseChat(ctx, client, tools, &request, show)
+}
+
+// converseChat asks the model and runs its calls until it answers. It adds all messages to the request.
+func converseChat(ctx context.Context, client openai.Client, tools tool.Tools, request *openai.ChatCompletionNewParams, show func(text string)) (answer string, err error) {
 	for {
-		completion, err := receiveChat(ctx, client, request, show)
+		completion, err := receiveChat(ctx, client, *request, show)
 		if err != nil {
 			return "", err
 		}
+		message := &completion.Choices[0].Message
+		repairIDs(message, request.Messages)
 		raw, _ := json.Marshal(completion) // an accumulated completion has no RawJSON
 		calls, err := tool.ParseCalls(raw)
 		if err != nil {
 			return "", err
 		}
-		message := completion.Choices[0].Message
+		if message.Content != "" || len(calls) > 0 { // servers refuse an empty message
+			request.Messages = append(request.Messages, message.ToParam())
+		}
 		if len(calls) == 0 {
 			return message.Content, nil
 		}
-		done, _ := tool.Run(ctx, tools, calls) // after a cancel, the next request returns the error
-		request.Messages = append(request.Messages, message.ToParam())
-		request.Messages = append(request.Messages, chatResults(calls, done)...)
+		results, err := runCalls(ctx, tools, calls)
+		request.Messages = append(request.Messages, chatResults(calls, results)...)
+		if err != nil {
+			return "", err
+		}
+	}
+}
+
+// chatRequest returns the first request, which offers the tools.
+func chatRequest(tools tool.Tools, model, question string) (openai.ChatCompletionNewParams, error) {
+	request := openai.ChatCompletionNewParams{Model: model}
+	request.Messages = append(request.Messages, openai.UserMessage(question))
+	for _, t := range tools.List() {
+		definition := openai.FunctionDefinitionParam{Name: t.Name, Description: openai.String(t.Description)}
+		if err := json.Unmarshal(t.Parameters, &definition.Parameters); err != nil {
+			return request, err
+		}
+		request.Tools = append(request.Tools, openai.ChatCompletionFunctionTool(definition))
+	}
+	return request, nil
+}
+
+// repairIDs gives each call an ID that no other call in the conversation has. Some compatible servers
+// send empty or repeated IDs, and then refuse them or confuse the results.
+func repairIDs(message *openai.ChatCompletionMessage, history []openai.ChatCompletionMessageParamUnion) {
+	taken := map[string]bool{"": true}
+	for _, earlier := range history {
+		if earlier.OfTool != nil {
+			taken[earlier.OfTool.ToolCallID] = true
+		}
+	}
+	for i := range message.ToolCalls {
+		call := &message.ToolCalls[i]
+		if taken[call.ID] {
+			call.ID = rand.Text()[:9] // Mistral's models accept no other length
+		}
+		taken[call.ID] = true
 	}
 }
 

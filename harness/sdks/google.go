@@ -9,26 +9,27 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
-// AskGoogleModel asks a question and runs the calls of the model until it answers.
-func AskGoogleModel(ctx context.Context, client *genai.Client, tools tool.Tools, model, question string) (answer string, err error) {
-	contents := genai.Text(question)
-	config := googleConfig(tools)
+// converseGoogle asks the model and runs its calls until it answers. It adds all messages to the history.
+func converseGoogle(ctx context.Context, client *genai.Client, tools tool.Tools, model string, history *[]*genai.Content) (answer string, err error) {
 	for {
-		response, err := client.Models.GenerateContent(ctx, model, contents, config)
+		response, err := client.Models.GenerateContent(ctx, model, *history, googleConfig(tools))
 		if err != nil {
 			return "", err
 		}
-		raw, _ := json.Marshal(response) // it was JSON before
+		raw, _ := json.Marshal(response) // it was JSON before, and the SDK has no RawJSON
 		calls, err := tool.ParseCalls(raw)
 		if err != nil {
 			return "", err
 		}
+		*history = append(*history, googleReply(response)...)
 		if len(calls) == 0 {
 			return response.Text(), nil
 		}
-		done, _ := tool.Run(ctx, tools, calls) // after a cancel, the next request returns the error
-		contents = append(contents, response.Candidates[0].Content)
-		contents = append(contents, googleResults(calls, done)...)
+		results, err := runCalls(ctx, tools, calls)
+		*history = append(*history, googleResults(calls, results)...)
+		if err != nil {
+			return "", err
+		}
 	}
 }
 
@@ -72,6 +73,12 @@ func functionResponse(id, name, text string, failed bool) *genai.Part {
 	return &genai.Part{FunctionResponse: &genai.FunctionResponse{ID: id, Name: name, Response: map[string]any{key: text}}}
 }
 
+// AskGoogleModel asks a question and runs the calls of the model until it answers.
+func AskGoogleModel(ctx context.Context, client *genai.Client, tools tool.Tools, model, question string) (answer string, err error) {
+	history := genai.Text(question)
+	return converseGoogle(ctx, client, tools, model, &history)
+}
+
 // AskGoogle is [AskGoogleModel] with Gemini 2.5 Pro.
 func AskGoogle(ctx context.Context, client *genai.Client, tools tool.Tools, question string) (answer string, err error) {
 	return AskGoogleModel(ctx, client, tools, "gemini-2.5-pro", question)
@@ -86,6 +93,15 @@ func googleConfig(tools tool.Tools) *genai.GenerateContentConfig {
 		})
 	}
 	return &genai.GenerateContentConfig{Tools: []*genai.Tool{functions}}
+}
+
+// googleReply returns the model's message for the history, or none if it is empty, which Gemini refuses.
+func googleReply(response *genai.GenerateContentResponse) []*genai.Content {
+	content := response.Candidates[0].Content
+	if content == nil || len(content.Parts) == 0 {
+		return nil
+	}
+	return []*genai.Content{content}
 }
 
 // googleResults returns the messages that answer the calls. Attachments get one of their own,

@@ -14,24 +14,31 @@ import (
 
 // StreamGoogle is like [AskGoogleModel], and passes each piece of text to show as it comes.
 func StreamGoogle(ctx context.Context, client *genai.Client, tools tool.Tools, model, question string, show func(text string)) (answer string, err error) {
-	contents := genai.Text(question)
-	config := googleConfig(tools)
+	history := genai.Text(question)
+	return converseGoogleStream(ctx, client, tools, model, &history, show)
+}
+
+// converseGoogleStream is [converseGoogle] with a stream.
+func converseGoogleStream(ctx context.Context, client *genai.Client, tools tool.Tools, model string, history *[]*genai.Content, show func(text string)) (answer string, err error) {
 	for {
-		response, err := receiveGoogle(client.Models.GenerateContentStream(ctx, model, contents, config), show)
+		response, err := receiveGoogle(client.Models.GenerateContentStream(ctx, model, *history, googleConfig(tools)), show)
 		if err != nil {
 			return "", err
 		}
-		raw, _ := json.Marshal(response) // it was JSON before
+		raw, _ := json.Marshal(response) // it was JSON before, and the SDK has no RawJSON
 		calls, err := tool.ParseCalls(raw)
 		if err != nil {
 			return "", err
 		}
+		*history = append(*history, googleReply(response)...)
 		if len(calls) == 0 {
 			return response.Text(), nil
 		}
-		done, _ := tool.Run(ctx, tools, calls) // after a cancel, the next request returns the error
-		contents = append(contents, response.Candidates[0].Content)
-		contents = append(contents, googleResults(calls, done)...)
+		results, err := runCalls(ctx, tools, calls)
+		*history = append(*history, googleResults(calls, results)...)
+		if err != nil {
+			return "", err
+		}
 	}
 }
 

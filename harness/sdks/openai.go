@@ -10,14 +10,11 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
-// AskOpenAIModel asks a question and runs the calls of the model until it answers.
-func AskOpenAIModel(ctx context.Context, client openai.Client, tools tool.Tools, model, question string) (answer string, err error) {
-	request, err := openAIRequest(tools, model, question)
-	if err != nil {
-		return "", err
-	}
+// converseOpenAI asks the model and runs its calls until it answers. OpenAI stores the history, and the
+// request refers to it. The request's input has what OpenAI has not got yet, so append the next message.
+func converseOpenAI(ctx context.Context, client openai.Client, tools tool.Tools, request *responses.ResponseNewParams) (answer string, err error) {
 	for {
-		response, err := client.Responses.New(ctx, request)
+		response, err := client.Responses.New(ctx, *request)
 		if err != nil {
 			return "", err
 		}
@@ -25,20 +22,22 @@ func AskOpenAIModel(ctx context.Context, client openai.Client, tools tool.Tools,
 		if err != nil {
 			return "", err
 		}
-		done, _ := tool.Run(ctx, tools, calls) // after a cancel, the next request returns the error
-		results := openAIResults(calls, done)
+		results, err := runCalls(ctx, tools, calls)
+		request.PreviousResponseID = openai.String(response.ID)
+		request.Input = responses.ResponseNewParamsInputUnion{OfInputItemList: openAIResults(calls, results)}
 		if len(results) == 0 {
 			return response.OutputText(), nil
 		}
-		request.PreviousResponseID = openai.String(response.ID)
-		request.Input = responses.ResponseNewParamsInputUnion{OfInputItemList: results}
+		if err != nil {
+			return "", err
+		}
 	}
 }
 
 // plainOpenAI is [AskOpenAIModel] without keywave.
 func plainOpenAI(ctx context.Context, client openai.Client, tools []function, model, question string) (answer string, err error) {
 	request := responses.ResponseNewParams{Model: model}
-	request.Input.OfString = openai.String(question)
+	request.Input.OfInputItemList = responses.ResponseInputParam{openAIMessage(question)}
 	for _, t := range tools {
 		param := responses.FunctionToolParam{Name: t.Name, Description: openai.String(t.Description)}
 		param.Strict = openai.Bool(false) // otherwise all optional arguments become required
@@ -70,6 +69,15 @@ func plainOpenAI(ctx context.Context, client openai.Client, tools []function, mo
 	}
 }
 
+// AskOpenAIModel asks a question and runs the calls of the model until it answers.
+func AskOpenAIModel(ctx context.Context, client openai.Client, tools tool.Tools, model, question string) (answer string, err error) {
+	request, err := openAIRequest(tools, model, question)
+	if err != nil {
+		return "", err
+	}
+	return converseOpenAI(ctx, client, tools, &request)
+}
+
 // AskOpenAI is [AskOpenAIModel] with GPT-6.2 Sol.
 func AskOpenAI(ctx context.Context, client openai.Client, tools tool.Tools, question string) (answer string, err error) {
 	return AskOpenAIModel(ctx, client, tools, openai.ChatModelGPT6_2Sol, question)
@@ -78,7 +86,7 @@ func AskOpenAI(ctx context.Context, client openai.Client, tools tool.Tools, ques
 // openAIRequest returns the first request, which offers the tools.
 func openAIRequest(tools tool.Tools, model, question string) (responses.ResponseNewParams, error) {
 	request := responses.ResponseNewParams{Model: model}
-	request.Input.OfString = openai.String(question)
+	request.Input.OfInputItemList = responses.ResponseInputParam{openAIMessage(question)}
 	for _, t := range tools.List() {
 		param := responses.FunctionToolParam{Name: t.Name, Description: openai.String(t.Description)}
 		param.Strict = openai.Bool(false) // otherwise all optional arguments become required
@@ -88,6 +96,11 @@ func openAIRequest(tools tool.Tools, model, question string) (responses.Response
 		request.Tools = append(request.Tools, responses.ToolUnionParam{OfFunction: &param})
 	}
 	return request, nil
+}
+
+// openAIMessage returns a message of the user.
+func openAIMessage(text string) responses.ResponseInputItemUnionParam {
+	return responses.ResponseInputItemParamOfMessage(text, responses.EasyInputMessageRoleUser)
 }
 
 // openAIResults returns the items that answer the calls.

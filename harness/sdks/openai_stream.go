@@ -18,8 +18,13 @@ func StreamOpenAI(ctx context.Context, client openai.Client, tools tool.Tools, m
 	if err != nil {
 		return "", err
 	}
+	return converseOpenAIStream(ctx, client, tools, &request, show)
+}
+
+// converseOpenAIStream is [converseOpenAI] with a stream.
+func converseOpenAIStream(ctx context.Context, client openai.Client, tools tool.Tools, request *responses.ResponseNewParams, show func(text string)) (answer string, err error) {
 	for {
-		response, err := receiveOpenAI(ctx, client, request, show)
+		response, err := receiveOpenAI(ctx, client, *request, show)
 		if err != nil {
 			return "", err
 		}
@@ -27,12 +32,15 @@ func StreamOpenAI(ctx context.Context, client openai.Client, tools tool.Tools, m
 		if err != nil {
 			return "", err
 		}
+		results, err := runCalls(ctx, tools, calls)
+		request.PreviousResponseID = openai.String(response.ID)
+		request.Input = responses.ResponseNewParamsInputUnion{OfInputItemList: openAIResults(calls, results)}
 		if len(calls) == 0 {
 			return response.OutputText(), nil
 		}
-		done, _ := tool.Run(ctx, tools, calls) // after a cancel, the next request returns the error
-		request.PreviousResponseID = openai.String(response.ID)
-		request.Input = responses.ResponseNewParamsInputUnion{OfInputItemList: openAIResults(calls, done)}
+		if err != nil {
+			return "", err
+		}
 	}
 }
 

@@ -1,20 +1,34 @@
-// Package sdks shows how a host that has an agent loop already runs the calls of its model with keywave. There is a file for each
-// of the official SDKs of Anthropic, OpenAI and Google.
+// Package sdks has loops to copy, for a host that calls the official SDK of Anthropic, OpenAI or Google
+// itself. A copy gets no fixes, so first see whether package harness serves you: it has a whole loop.
 //
-// Each file has the loop twice: as the documentation of the SDK writes it, which runs the calls one by one, and with keywave. At
-// most ten lines differ.
+// The files anthropic.go, openai.go and google.go each begin with the loop. Below it stands the same
+// loop without keywave, which runs the calls one by one. At most ten lines differ. The files named
+// *_stream.go have loops that show the text as it comes, including one for OpenAI's chat completions.
+// Copy the loop that you need, together with calls.go and attachments.go.
 //
-// The files named *_stream.go have loops that show the text as it comes, also one for OpenAI's chat
-// completions. They run the calls when the stream has ended, and none that it has cut off.
+// Each loop adds to a history that belongs to its caller. Keep that history even if the loop returns an
+// error: it shows the work that was done, and the provider accepts it with the user's next message.
+// The exported functions ask a single question, and discard the history.
 //
-// All loops with keywave send the images and notes of results to the model.
+// The loops handle the following:
 //
-// A response without calls is not the answer if the provider has only paused the turn. The loops
-// for Anthropic then send the message back. Google's SDK continues such a response by itself.
+//   - After a cancel or a deadline, every call still gets a result. A tool that ignores its context
+//     is given up after five seconds.
+//   - No call runs that the provider has cut off or refused.
+//   - Huge results are shortened, and the images and notes of results reach the model.
+//   - If Anthropic pauses a turn, the message is sent back. Google's SDK continues by itself.
+//   - The loop for chat completions replaces call IDs that are empty or repeated.
 //
-// anthropic_runner.go keeps the calls of the tool runner in Anthropic's SDK in order.
+// They leave the following to you:
 //
-// It is a module of its own, because the SDKs take minutes to compile. Copy the loop that you need.
+//   - Nothing limits the number of requests, or shortens a conversation that has grown too long.
+//   - The loops for Anthropic and for OpenAI's Responses API keep empty or repeated call IDs. Those
+//     providers send none, but a server that imitates them might.
+//   - If several conversations use the same data, add exec.In with a common domain to runCalls.
+//
+// anthropic_runner.go is for the tool runner in Anthropic's SDK, and says what that leaves to you.
+//
+// This package is a module of its own, because the SDKs take minutes to compile.
 package sdks
 
 import (

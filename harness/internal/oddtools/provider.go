@@ -25,6 +25,12 @@ type Provider struct {
 
 	// In a reply, ARGUMENTS stands for the arguments, and QUOTED for a string with them.
 	calls, answer reply
+
+	// For the mishaps.
+	replyWith        func(reason string, items []string) reply
+	callItem         string // a format that takes the position, the ID and the name of a call
+	fallbackItem     string // "" if the provider has none
+	toCalls, refusal string // the reasons for the end of a reply
 }
 
 type reply struct {
@@ -40,6 +46,12 @@ var (
 			{"index":0,"id":"a","type":"function","function":{"name":"odd","arguments":QUOTED}},
 			{"index":1,"id":"b","type":"function","function":{"name":"odd","arguments":QUOTED}}]}`),
 		answer: chatReply("stop", `{"content":"Done."}`),
+
+		replyWith: func(reason string, items []string) reply {
+			return chatReply(reason, `{"role":"assistant","tool_calls":[`+strings.Join(items, ",")+`]}`)
+		},
+		callItem: `{"index":%d,"id":%q,"type":"function","function":{"name":%q,"arguments":"{}"}}`,
+		toCalls:  "tool_calls", refusal: "content_filter",
 	}
 	Responses = Provider{
 		refuse: refuseOpenAI,
@@ -47,6 +59,12 @@ var (
 			{"type":"function_call","call_id":"a","name":"odd","arguments":QUOTED},
 			{"type":"function_call","call_id":"b","name":"odd","arguments":QUOTED}`),
 		answer: responsesReply(`{"type":"message","content":[{"type":"output_text","text":"Done."}]}`),
+
+		replyWith: func(reason string, items []string) reply {
+			return responsesEnding(reason, strings.Join(items, ","))
+		},
+		callItem: `{"type":"function_call","call_id":%[2]q,"name":%[3]q,"arguments":"{}"}`,
+		refusal:  "content_filter",
 	}
 	Anthropic = Provider{
 		refuse: refuseAnthropic, marksFailures: true,
@@ -54,24 +72,41 @@ var (
 			`{"type":"tool_use","id":"a","name":"odd","input":ARGUMENTS}`,
 			`{"type":"tool_use","id":"b","name":"odd","input":ARGUMENTS}`),
 		answer: anthropicReply("end_turn", `{"type":"text","text":"Done."}`),
+
+		replyWith:    func(reason string, items []string) reply { return anthropicReply(reason, items...) },
+		callItem:     `{"type":"tool_use","id":%[2]q,"name":%[3]q,"input":{}}`,
+		fallbackItem: `{"type":"fallback","from":{"model":"m"},"to":{"model":"n"}}`,
+		toCalls:      "tool_use", refusal: "refusal",
 	}
 	Gemini = Provider{
 		refuse: refuseGemini, marksFailures: true,
-		calls: geminiReply(`
+		calls: geminiReply("STOP", `
 			{"functionCall":{"id":"a","name":"odd","args":ARGUMENTS}},
 			{"functionCall":{"id":"b","name":"odd","args":ARGUMENTS}}`),
-		answer: geminiReply(`{"text":"Done."}`),
+		answer: geminiReply("STOP", `{"text":"Done."}`),
+
+		replyWith: func(reason string, items []string) reply { return geminiReply(reason, strings.Join(items, ",")) },
+		callItem:  `{"functionCall":{"id":%[2]q,"name":%[3]q,"args":{}}}`,
+		toCalls:   "STOP", refusal: "PROHIBITED_CONTENT",
 	}
 )
 
 func chatReply(reason, delta string) reply {
-	event := fmt.Sprintf(`{"choices":[{"finish_reason":%q,"delta":%s}]}`, reason, delta)
-	return reply{events: []string{event}} // all loops stream
+	const completion = `{"choices":[{"finish_reason":%q,%q:%s}]}`
+	event := fmt.Sprintf(completion, reason, "delta", delta)
+	return reply{fmt.Sprintf(completion, reason, "message", delta), []string{event}}
 }
 
-func responsesReply(output string) reply {
-	whole := `{"id":"r","status":"completed","output":[` + output + `]}`
-	return reply{whole, []string{`{"type":"response.completed","response":` + whole + `}`}}
+func responsesReply(output string) reply { return responsesEnding("", output) }
+
+// responsesEnding returns a response that is incomplete for a reason, or complete if there is none.
+func responsesEnding(reason, output string) reply {
+	status, details := "completed", ""
+	if reason != "" {
+		status, details = "incomplete", fmt.Sprintf(`"incomplete_details":{"reason":%q},`, reason)
+	}
+	whole := fmt.Sprintf(`{"id":"r","status":%q,%s"output":[%s]}`, status, details, output)
+	return reply{whole, []string{`{"type":"response.` + status + `","response":` + whole + `}`}}
 }
 
 func anthropicReply(reason string, blocks ...string) reply {
@@ -88,8 +123,8 @@ func anthropicReply(reason string, blocks ...string) reply {
 	return reply{fmt.Sprintf(whole, reason, strings.Join(blocks, ",")), events}
 }
 
-func geminiReply(parts string) reply {
-	whole := `{"candidates":[{"finishReason":"STOP","content":{"role":"model","parts":[` + parts + `]}}]}`
+func geminiReply(reason, parts string) reply {
+	whole := `{"candidates":[{"finishReason":"` + reason + `","content":{"role":"model","parts":[` + parts + `]}}]}`
 	return reply{whole, []string{whole}}
 }
 
@@ -112,6 +147,11 @@ func (r reply) write(w http.ResponseWriter, stream bool, arguments string) {
 	}
 }
 
+func writeRefusal(w http.ResponseWriter, reason string) {
+	const body = `{"error":{"code":400,"type":"invalid_request_error","message":%q}}`
+	http.Error(w, fmt.Sprintf(body, reason), http.StatusBadRequest)
+}
+
 // A Server is a running mock.
 type Server struct {
 	URL      string
@@ -129,8 +169,7 @@ func (p Provider) Serve(t *testing.T, arguments string) *Server {
 		reason := p.refuse(sent)
 		s.refusal.Store(&reason)
 		if reason != "" {
-			const body = `{"error":{"code":400,"type":"invalid_request_error","message":%q}}`
-			http.Error(w, fmt.Sprintf(body, reason), http.StatusBadRequest)
+			writeRefusal(w, reason)
 			return
 		}
 		next := p.answer

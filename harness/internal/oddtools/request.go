@@ -12,6 +12,7 @@ type request struct {
 	Stream                    bool
 	Tools                     []declaration
 	Messages, Input, Contents parts
+	PreviousResponseID        string `json:"previous_response_id"`
 }
 
 type declaration struct {
@@ -35,7 +36,8 @@ func (d declaration) schema() json.RawMessage {
 
 // A part is a message, an item or a block.
 type part struct {
-	Type, Role             string
+	Type, Role, ID         string
+	ToolCalls              []struct{ ID string } `json:"tool_calls"`
 	Text                   *string
 	Content, Output, Parts parts
 
@@ -43,7 +45,7 @@ type part struct {
 	CallID           string `json:"call_id"`
 	ToolUseID        string `json:"tool_use_id"`
 	IsError          bool   `json:"is_error"`
-	FunctionCall     json.RawMessage
+	FunctionCall     *struct{ ID string }
 	FunctionResponse *struct {
 		ID, Name string
 		Response map[string]string

@@ -1,5 +1,5 @@
-// Package oddtools has one table of tools with odd schemas and odd results for the tests of all
-// loops, and a mock of the providers that refuses what they refuse.
+// Package oddtools has two tables for the tests of all loops: tools with odd schemas and odd results,
+// and mishaps such as a cancel. Its mocks of the providers refuse what those refuse.
 package oddtools
 
 import (

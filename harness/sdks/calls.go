@@ -1,0 +1,28 @@
+package sdks
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/tool"
+)
+
+// shortener keeps the results of one message from filling the model's context. Its limits are in bytes.
+var shortener = &tool.Pipeline{Budget: tool.Budget{Message: 400_000, Files: 16 << 20}}
+
+// runCalls returns one result for each call, even together with an error. Add the results to the
+// history before you return that error, because providers refuse a call without a result.
+func runCalls(ctx context.Context, tools tool.Tools, calls []tool.Call) ([]tool.Result, error) {
+	// Without a grace period, no cancel would end the wait for a tool that ignores its context.
+	results, runErr := tool.Run(ctx, tools, calls, exec.GracePeriod(5*time.Second))
+
+	// If a tool runs this loop as a sub-agent, tool.Run applies the policy of the outer call.
+	// shortener.Run would replace that policy, so the budget is a step of its own.
+	shortened, err := shortener.Finish(ctx, tools, calls, results, 0)
+	if err != nil {
+		return results, errors.Join(runErr, err)
+	}
+	return shortened, runErr
+}
