@@ -75,8 +75,9 @@ servers:             ## lost updates and throughput with published MCP servers a
 
 SERVERS = @modelcontextprotocol/server-filesystem @modelcontextprotocol/server-memory
 
-sdks:                ## examples with the official SDKs of three providers, which take minutes to compile the first time
+sdks:                ## the model for Claude, and loops for three official SDKs, which take minutes to compile the first time
 	$(GO) -C harness/sdks test -p 1 ./...
+	$(GO) -C harness/kwanthropic test ./...
 
 browser:             ## the page that shows a session, in Chromium; its tests are a module of their own
 	@test "$$(uname)" != Linux || command -v chromium >/dev/null || { apt-get update && apt-get install -y --no-install-recommends chromium fonts-dejavu-core; }

@@ -1,0 +1,84 @@
+package kwanthropic_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/keywave-go/keywave/tool"
+)
+
+func rejecting(file tool.Block) func(string) string {
+	return func(request string) string {
+		if strings.Contains(request, sentAs(file)) {
+			return "Could not process image"
+		}
+		return ""
+	}
+}
+
+func TestPDFsAreSentAndOtherFilesAreDescribed(t *testing.T) {
+	pdf := tool.Block{File: &tool.File{MediaType: "application/pdf", Data: []byte("%PDF-1.7")}}
+	archive := tool.Block{File: &tool.File{MediaType: "application/zip", Data: []byte("PK")}}
+	c := &claude{t: t, steps: 1}
+	tools := toolsOf(t, func() tool.Result { return tool.Result{Content: []tool.Block{pdf}} }, "read")
+	mustAsk(t, newLog(t), c.model(plain), tools, pdf, archive)
+	document := `{"source":{"data":` + sentAs(pdf) + `,"media_type":"application/pdf","type":"base64"},"type":"document"}`
+	assert.Equal(t, 2, strings.Count(c.last(), document))
+	assert.Contains(t, c.last(), "[application/zip, 2 bytes]")
+}
+
+func TestARejectedImageCostsOneRequestAndNoOlderImage(t *testing.T) {
+	older, beside, bad := png("older"), png("beside"), png("bad")
+	c, log := &claude{t: t, steps: 1, reject: rejecting(bad)}, newLog(t)
+	tools := toolsOf(t, func() tool.Result { return tool.Result{Content: []tool.Block{beside, bad}} }, "read")
+	mustAsk(t, log, c.model(plain), tools, older)
+	assert.Equal(t, 1, images(c.last()))
+	assert.Contains(t, c.last(), "is left out")
+
+	mustAsk(t, log, c.model(plain), tools, beside)
+	assert.Len(t, c.refusals, 1)
+	assert.Contains(t, c.last(), sentAs(older))
+	assert.Contains(t, c.last(), sentAs(beside), "the user can send it again")
+	assert.Equal(t, 2, c.thinking)
+}
+
+func TestAnImageThatIsRejectedLaterIsLeftOutToo(t *testing.T) {
+	c, log := &claude{t: t}, newLog(t)
+	mustAsk(t, log, c.model(plain), nil, png("bad"))
+	c.reject = rejecting(png("bad"))
+	mustAsk(t, log, c.model(plain), nil, png("new"))
+	assert.Len(t, c.refusals, 2)
+	assert.Zero(t, images(c.last()))
+}
+
+func TestOlderImagesMakeRoomForNewOnes(t *testing.T) {
+	c, log := &claude{t: t}, newLog(t)
+	c.reject = func(request string) string {
+		if images(request) > 3 {
+			return "too many images and documents: 4 + 0 > 3"
+		}
+		return ""
+	}
+	for i := range 6 {
+		screenshot := png(fmt.Sprint(i))
+		mustAsk(t, log, c.model(plain), nil, screenshot)
+		assert.Contains(t, c.last(), sentAs(screenshot))
+	}
+	assert.Len(t, c.refusals, 1)
+}
+
+func TestOtherErrorsLoseNoImage(t *testing.T) {
+	for refusal, requests := range map[string]int{"max_tokens: too large": 1, "tools.0: draw_image is not valid": 2} {
+		c, log := &claude{t: t, reject: func(string) string { return refusal }}, newLog(t)
+		_, err := ask(t, log, c.model(plain), nil, png("a"))
+		assert.ErrorContains(t, err, refusal)
+		assert.Len(t, c.refusals, requests)
+
+		c.reject = nil
+		mustAsk(t, log, c.model(plain), nil)
+		assert.Equal(t, 1, images(c.last()))
+	}
+}

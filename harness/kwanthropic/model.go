@@ -1,0 +1,154 @@
+package kwanthropic
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/anthropics/anthropic-sdk-go"
+
+	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/internal/toolong"
+	"github.com/keywave-go/keywave/harness/session"
+	"github.com/keywave-go/keywave/tool"
+)
+
+// New returns a model that sends its requests through the given service, which is usually the
+// field Messages of an [anthropic.Client]. Many agents can use the model at the same time.
+//
+// Every request starts as a copy of params, which must have a Model and MaxTokens. Put the
+// instructions into its System. The agent's tools are added behind its Tools, and the conversation
+// behind its Messages. Do not change params afterwards.
+//
+// The conversation is cached for five minutes. To choose another time, set params.CacheControl,
+// which is then sent as it is.
+func New(messages anthropic.MessageService, params anthropic.MessageNewParams) harness.Model {
+	return func(ctx context.Context, r harness.Request) (session.Message, error) {
+		e := &exchange{service: messages, params: params, request: r}
+		err := e.run(ctx)
+		switch {
+		case err == nil:
+			return e.message()
+		case ctx.Err() != nil:
+			return session.Message{}, context.Cause(ctx)
+		case errors.Is(err, errRefused): // Anthropic says to discard what came before a refusal
+			return session.Message{}, fmt.Errorf("anthropic: %w", err)
+		case e.text.Len() > 0: // the user has seen the text, so the conversation must have it too
+			return e.brokenMessage(err), nil
+		case toolong.Match(err.Error()):
+			return session.Message{}, fmt.Errorf("anthropic: %w: %w", harness.ErrTooLong, err)
+		}
+		return session.Message{}, fmt.Errorf("anthropic: %w", err)
+	}
+}
+
+// maxPauses limits how often one answer is continued. The agent's MaxSteps cannot do that, because
+// all those requests are one step.
+const maxPauses = 10
+
+var errRefused = errors.New("the answer has ended with a refusal")
+
+// An exchange gets one answer for the agent, which can take several requests.
+type exchange struct {
+	service anthropic.MessageService
+	params  anthropic.MessageNewParams
+	request harness.Request
+
+	prompt  *prompt   // that the API has accepted
+	leftOut omissions // what this exchange had to leave out for that
+
+	// The answer so far. It has several parts if Claude has paused.
+	text    strings.Builder
+	content []anthropic.ContentBlockParamUnion
+	usage   session.Usage
+	last    *part
+}
+
+// run asks until the answer is complete.
+func (e *exchange) run(ctx context.Context) error {
+	if err := e.begin(ctx); err != nil {
+		return err
+	}
+	for pauses := 0; e.last.StopReason == anthropic.StopReasonPauseTurn; pauses++ {
+		if pauses == maxPauses {
+			return fmt.Errorf("the answer still ends with pause_turn after %d continuations", maxPauses)
+		}
+		if err := e.ask(ctx); err != nil {
+			return err
+		}
+	}
+	if e.last.StopReason == anthropic.StopReasonRefusal {
+		details := e.last.StopDetails
+		if details.Category == "" && details.Explanation == "" {
+			return errRefused
+		}
+		return fmt.Errorf("%w (%s): %s", errRefused, details.Category, details.Explanation)
+	}
+	return nil
+}
+
+// begin gets the first part of the answer. If the API rejects something in the conversation, that
+// would fail every later request too, so begin asks again without it.
+func (e *exchange) begin(ctx context.Context) error {
+	for {
+		e.prompt = newPrompt(e.params, e.request, e.leftOut)
+		err := e.ask(ctx)
+		if err == nil {
+			return nil
+		}
+		worthRetrying := e.leftOut.extend(err, e.prompt)
+		if !worthRetrying {
+			return err
+		}
+	}
+}
+
+// ask gets the next part of the answer.
+func (e *exchange) ask(ctx context.Context) error {
+	show := func(text string) {
+		e.text.WriteString(text)
+		e.request.Stream(text)
+	}
+	p, err := receive(ctx, e.service, e.prompt.continuing(e.content), show)
+	if err != nil {
+		return err
+	}
+	e.last = p
+	e.content = append(e.content, p.contentToReturn()...)
+	e.usage.Input = int(p.Usage.InputTokens + p.Usage.CacheReadInputTokens + p.Usage.CacheCreationInputTokens)
+	e.usage.Output += int(p.Usage.OutputTokens)
+	return nil
+}
+
+// message returns the complete answer in the form of the session.
+func (e *exchange) message() (session.Message, error) {
+	calls, err := e.last.calls()
+	if err != nil {
+		return session.Message{}, fmt.Errorf("anthropic: %w", err)
+	}
+	m := e.textMessage()
+	m.Calls, m.StopReason, m.CutOff = calls, string(e.last.StopReason), e.last.isCutOff()
+
+	// Without calls, an answer that was cut off can end in a block that the API does not take back.
+	hasText := strings.TrimSpace(e.text.String()) != ""
+	if len(calls) > 0 || hasText && !m.CutOff {
+		m.Native = encodeNative(e.content, e.prompt.digest(), e.leftOut)
+	}
+	return m, nil
+}
+
+// brokenMessage returns the text of an answer that has failed halfway.
+func (e *exchange) brokenMessage(cause error) session.Message {
+	m := e.textMessage()
+	m.CutOff, m.StopReason = true, cause.Error()
+	return m
+}
+
+func (e *exchange) textMessage() session.Message {
+	m := session.Message{Role: session.RoleAssistant, Usage: e.usage}
+	if e.text.Len() > 0 {
+		m.Content = tool.Text(e.text.String()).Content
+	}
+	return m
+}

@@ -1,0 +1,180 @@
+package kwanthropic
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"hash"
+	"regexp"
+	"slices"
+
+	"github.com/anthropics/anthropic-sdk-go"
+	"github.com/anthropics/anthropic-sdk-go/packages/param"
+
+	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/session"
+	"github.com/keywave-go/keywave/tool"
+)
+
+type block = anthropic.ContentBlockParamUnion
+
+// A prompt is the agent's request in the form of the API.
+type prompt struct {
+	params anthropic.MessageNewParams
+	read   hash.Hash // of the instructions, the tools and the blocks so far
+
+	leftOut    map[string]bool // the keys of the files that are not sent
+	fileCounts map[string]int  // how often each content has come so far
+
+	// What the prompt has that the API could reject.
+	hasThinking bool
+	olderFiles  []string // before Claude's last answer
+	newFiles    []string // behind it
+}
+
+// newPrompt converts a request. It leaves out what the API has rejected now, or for an earlier answer.
+func newPrompt(base anthropic.MessageNewParams, r harness.Request, rejected omissions) *prompt {
+	p := &prompt{params: base, read: sha256.New(), leftOut: map[string]bool{}, fileCounts: map[string]int{}}
+	// All agents share the slices of base, so appending must copy them.
+	p.params.Tools, p.params.Messages = slices.Clip(base.Tools), slices.Clone(base.Messages)
+	for _, t := range r.Tools {
+		p.params.Tools = append(p.params.Tools, toolParam(t))
+	}
+	// None of these can fail to be encoded and still be sent.
+	fixed, _ := json.Marshal(anthropic.MessageNewParams{
+		System: p.params.System, Tools: p.params.Tools, Messages: p.params.Messages,
+	})
+	p.read.Write(fixed)
+	baseDigest := p.digest()
+
+	natives := make([]native, len(r.Messages))
+	firstWithThinking := 0
+	leaveOut := func(o omissions, before int) {
+		for _, key := range o.Files {
+			p.leftOut[key] = true
+		}
+		if o.Thinking {
+			firstWithThinking = before
+		}
+	}
+	for i, m := range r.Messages {
+		natives[i] = nativeOf(m)
+		leaveOut(natives[i].LeftOut, i)
+	}
+	leaveOut(rejected, len(r.Messages))
+
+	for i, m := range r.Messages {
+		if m.Role == session.RoleAssistant {
+			p.addAnswer(m, natives[i], i >= firstWithThinking)
+			continue
+		}
+		p.add(anthropic.MessageParamRoleUser, p.results(m.Results))
+		p.add(anthropic.MessageParamRoleUser, p.userContent(m.Content))
+	}
+
+	const maxCacheMarks = 4 // the API refuses more
+	marks := bytes.Count(fixed, []byte(`"cache_control":`))
+	hasConversation := p.digest() != baseDigest // or the mark would go into a block of base
+	if param.IsOmitted(base.CacheControl) && marks < maxCacheMarks && hasConversation {
+		p.markForCache()
+	}
+	return p
+}
+
+func toolParam(t *tool.Tool) anthropic.ToolUnionParam {
+	// The SDK's own type for a schema would reorder its properties.
+	schema := param.Override[anthropic.ToolInputSchemaParam](t.Parameters)
+	described := &anthropic.ToolParam{Name: t.Name, InputSchema: schema}
+	if t.Description != "" {
+		described.Description = anthropic.String(t.Description)
+	}
+	return anthropic.ToolUnionParam{OfTool: described}
+}
+
+// digest identifies all that the prompt has so far.
+func (p *prompt) digest() string { return hex.EncodeToString(p.read.Sum(nil)) }
+
+// add appends blocks. They join the last message if that has the same role, because Bedrock wants
+// the roles to alternate.
+func (p *prompt) add(role anthropic.MessageParamRole, blocks []block) {
+	if len(blocks) == 0 {
+		return
+	}
+	// Marshal also gives stored blocks one spelling, whether or not the log has been read again.
+	encoded, _ := json.Marshal(blocks) // they are made of texts and valid JSON
+	fmt.Fprintf(p.read, "%s%s", role, encoded)
+
+	messages := p.params.Messages
+	last := len(messages) - 1
+	if last >= 0 && messages[last].Role == role {
+		messages[last].Content = slices.Concat(messages[last].Content, blocks)
+		return
+	}
+	p.params.Messages = append(messages, anthropic.MessageParam{Role: role, Content: blocks})
+}
+
+// addAnswer adds a message of a model, which need not be Claude.
+func (p *prompt) addAnswer(m session.Message, n native, mayHaveThinking bool) {
+	var blocks []block
+	if len(n.Content) > 0 {
+		p.olderFiles, p.newFiles = append(p.olderFiles, p.newFiles...), nil
+	} else if text := m.Text(); text != "" {
+		blocks = append(blocks, anthropic.NewTextBlock(text))
+	}
+	thinkingIsValid := mayHaveThinking && n.Prefix == p.digest()
+	calls := m.Calls
+	for _, stored := range n.Content {
+		switch kind := typeOf(stored); {
+		case kind == "tool_use" && len(calls) > 0:
+			blocks = append(blocks, toolUse(calls[0]))
+			calls = calls[1:]
+		case kind == "tool_use": // the host has removed the call from the message
+		case isThinking(kind) && !thinkingIsValid:
+		default:
+			p.hasThinking = p.hasThinking || isThinking(kind)
+			blocks = append(blocks, param.Override[block](stored))
+		}
+	}
+	for _, c := range calls {
+		blocks = append(blocks, toolUse(c))
+	}
+	p.add(anthropic.MessageParamRoleAssistant, blocks)
+}
+
+func toolUse(c tool.Call) block {
+	return anthropic.NewToolUseBlock(validID(c.ID), json.RawMessage(c.Arguments), c.Name)
+}
+
+var idPattern = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)
+
+// validID returns an ID that the API accepts. Other providers have IDs such as "functions.read:0".
+// A hash is the same in each request, which keeps the cache and the thinking valid.
+func validID(id string) string {
+	if idPattern.MatchString(id) {
+		return id
+	}
+	sum := sha256.Sum256([]byte(id))
+	return fmt.Sprintf("call_%x", sum[:12])
+}
+
+// markForCache asks the API to cache the prompt up to its end. The mark is on the last block, because
+// Bedrock refuses one on the request. It is set last, because it is no part of the digest.
+func (p *prompt) markForCache() {
+	content := p.params.Messages[len(p.params.Messages)-1].Content
+	mark := content[len(content)-1].GetCacheControl()
+	if mark != nil {
+		*mark = anthropic.NewCacheControlEphemeralParam()
+	}
+}
+
+// continuing returns the request that asks Claude to continue a paused answer with this content. If
+// there is none, it is the request for a new answer.
+func (p *prompt) continuing(content []block) anthropic.MessageNewParams {
+	params := p.params
+	if len(content) > 0 {
+		params.Messages = append(slices.Clip(params.Messages), anthropic.NewAssistantMessage(content...))
+	}
+	return params
+}

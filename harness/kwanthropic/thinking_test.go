@@ -1,0 +1,95 @@
+package kwanthropic_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/anthropics/anthropic-sdk-go"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/harness/session"
+	"github.com/keywave-go/keywave/tool"
+)
+
+func TestThinkingGoesBackAfterARestartUnlessItsPrefixHasChanged(t *testing.T) {
+	instructed := plain
+	instructed.System = []anthropic.TextBlockParam{{Text: "Be brief."}}
+	one, two := toolsOf(t, ok, "read"), toolsOf(t, ok, "read", "write")
+	c, path := &claude{t: t, steps: 2}, filepath.Join(t.TempDir(), "log.jsonl")
+	for i, turn := range []struct {
+		params   anthropic.MessageNewParams
+		tools    tool.Tools
+		thinking int
+	}{
+		{plain, one, 2}, {plain, one, 3},
+		{plain, two, 0}, {plain, two, 1},
+		{instructed, two, 0}, {instructed, two, 1},
+		{plain, one, 4}, {plain, one, 5}, // the thinking of the first two turns fits again
+	} {
+		log, err := session.Open(path)
+		require.NoError(t, err)
+		mustAsk(t, log, c.model(turn.params), turn.tools)
+		require.NoError(t, log.Close())
+		assert.Equal(t, turn.thinking, c.thinking, "turn %d", i+1)
+	}
+	assert.Empty(t, c.refusals)
+	assert.Contains(t, c.last(), encode("Hm, <a> & é."))
+}
+
+func TestTheSessionContinuesWhenTheAgentShortensIt(t *testing.T) {
+	const tooLong = "prompt is too long: 200001 tokens > 200000 maximum"
+	c := &claude{t: t, steps: 30, reject: func(request string) string {
+		if len(request) > 60_000 {
+			return tooLong
+		}
+		return ""
+	}}
+	log := newLog(t)
+	large := toolsOf(t, func() tool.Result { return tool.Text(strings.Repeat("word ", 800)) }, "read")
+	mustAsk(t, log, c.model(plain), large)
+	mustAsk(t, log, c.model(plain), large)
+	require.NotEmpty(t, c.refusals)
+	for _, refusal := range c.refusals {
+		assert.Equal(t, tooLong, refusal)
+	}
+	assert.Positive(t, c.thinking, "new thinking is sent again")
+}
+
+func TestThinkingThatTheAPIRejectsIsLeftOutForGood(t *testing.T) {
+	forged := says("end_turn", object{"type": "thinking", "thinking": "", "signature": "forged"}, text("Done."))
+	c, log := &claude{t: t, replies: []string{forged}}, newLog(t)
+	mustAsk(t, log, c.model(plain), nil)
+	c.replies = nil
+	for range 3 {
+		mustAsk(t, log, c.model(plain), nil)
+	}
+	assert.Len(t, c.refusals, 1)
+	assert.Equal(t, 2, c.thinking)
+}
+
+func TestAnErrorAboutThinkingThatWasNotSentIsReturned(t *testing.T) {
+	c := &claude{t: t, reject: func(string) string { return "This model has no `thinking` blocks." }}
+	_, err := ask(t, newLog(t), c.model(plain), nil)
+	assert.ErrorContains(t, err, "has no `thinking` blocks")
+	assert.Len(t, c.refusals, 1)
+}
+
+// The log has rejected thinking, a rejected image, and then two answers with valid thinking.
+func TestAStoredSessionContinuesWithItsThinking(t *testing.T) {
+	stored, err := os.ReadFile("testdata/session.jsonl")
+	require.NoError(t, err)
+	path := filepath.Join(t.TempDir(), "log.jsonl")
+	require.NoError(t, os.WriteFile(path, stored, 0o600))
+	log, err := session.Open(path)
+	require.NoError(t, err)
+	defer log.Close()
+
+	c := &claude{t: t, reject: rejecting(png("bad"))}
+	mustAsk(t, log, c.model(plain), toolsOf(t, ok, "read"))
+	assert.Empty(t, c.refusals)
+	assert.Equal(t, 2, c.thinking)
+	assert.Contains(t, c.last(), `"name":"read","type":"tool_use"`)
+}
