@@ -46,12 +46,18 @@ func run(ctx context.Context) error {
 		return err
 	}
 
+	pipeline := &tool.Pipeline{
+		Policy:  askAboutRefunds,
+		Approve: answerLater, // returns tool.ErrPending, which pauses the turn
+		Budget:  tool.Budget{Result: 50_000},
+	}
 	config := harness.Config{
 		Model:    standInModel,
 		Tools:    tools,
-		Pipeline: &tool.Pipeline{Policy: askAboutRefunds, Approve: answerLater},
+		Pipeline: pipeline,
 		Domain:   exec.NewDomain(),
 		Options:  []exec.Option{exec.Tenant(login.Tenant), exec.StrictNesting()},
+		MaxSteps: 50,
 	}
 	lead := sessionsIn(*dir)
 	if url := os.Getenv("SHOP_POSTGRES"); url != "" {

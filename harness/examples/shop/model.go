@@ -11,10 +11,10 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
-var command = regexp.MustCompile(`(balance|reward|refund) (\d+)`)
+var command = regexp.MustCompile(`(balance|reward|refund|print) (\d+)`)
 
 // standInModel lets the example run without a key. It turns "refund 1, balance 7" into calls, and
-// then repeats their results. For a real model, use openai.New of package harness/openai.
+// then repeats their results. For a real model, use harness/openai or harness/kwanthropic.
 func standInModel(_ context.Context, r harness.Request) (session.Message, error) {
 	last := r.Messages[len(r.Messages)-1]
 	var answer session.Message
@@ -28,7 +28,7 @@ func standInModel(_ context.Context, r harness.Request) (session.Message, error)
 	}
 	text := strings.Join(results, " ")
 	if len(results)+len(answer.Calls) == 0 {
-		text = "I understand: balance CUSTOMER, reward ORDER, refund ORDER."
+		text = "I understand: balance CUSTOMER, reward ORDER, refund ORDER, print ORDER."
 	}
 	answer.Content = tool.Text(text).Content
 	return answer, nil

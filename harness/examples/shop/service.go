@@ -28,12 +28,7 @@ type leadFunc func(ctx context.Context, id string, f func(context.Context, *sess
 // sessionsIn keeps each log in a file.
 func sessionsIn(dir string) leadFunc {
 	return func(ctx context.Context, id string, f func(context.Context, *session.Log) error) error {
-		log, err := session.Open(filepath.Join(dir, id+".jsonl"))
-		if err != nil {
-			return err
-		}
-		err = f(ctx, log)
-		return errors.Join(err, log.Close())
+		return session.Lead(ctx, filepath.Join(dir, id+".jsonl"), f)
 	}
 }
 
@@ -46,9 +41,9 @@ func (s *service) routes() http.Handler {
 	return http.NewCrossOriginProtection().Handler(http.MaxBytesHandler(mux, 64<<10))
 }
 
-const usage = `POST /north/SESSION           message=refund 1, balance 7, reward 3
+const usage = `POST /north/SESSION           message=refund 1, balance 7, reward 3, print 2
 GET  /north/SESSION           lists the open questions
-POST /north/SESSION/QUESTION  answer=yes, answer=always or answer=no
+POST /north/SESSION/QUESTION  answer=yes, answer=always, answer=no or result=TEXT
 `
 
 func showUsage(w http.ResponseWriter, _ *http.Request) {
@@ -74,8 +69,14 @@ var answers = map[string]tool.Answer{
 
 func (s *service) answer(w http.ResponseWriter, r *http.Request) {
 	answer, ok := answers[r.PostFormValue("answer")]
+	if r.PostForm.Has("result") {
+		// Build the answer here. If a client could send all of it, a wrong field would reject the call.
+		result := tool.Text(r.PostForm.Get("result"))
+		result.IsError = r.PostForm.Has("failed")
+		answer, ok = tool.Answer{Result: &result}, true
+	}
 	if !ok {
-		http.Error(w, "send answer=yes, answer=always or answer=no", http.StatusBadRequest)
+		http.Error(w, "send answer=yes, answer=always, answer=no or result=TEXT", http.StatusBadRequest)
 		return
 	}
 	s.serve(w, r, func(ctx context.Context, agent *harness.Agent) (string, error) {
@@ -95,24 +96,31 @@ type reply struct {
 	Questions []session.Question `json:"questions,omitempty"`
 }
 
-func (s *service) serve(w http.ResponseWriter, r *http.Request, act action) {
-	// A client that hangs up must not cancel a refund halfway.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), 2*time.Minute)
+// run waits until no other request works on the session, and then acts with a new agent for its log.
+func (s *service) run(ctx context.Context, id string, act action) (out reply, err error) {
+	// A client that hangs up must not cancel a refund halfway, nor take its result with it.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Minute)
 	defer cancel()
-	id := r.PathValue("tenant") + "." + r.PathValue("session")
-	var out reply
-	err := s.lead(ctx, id, func(ctx context.Context, log *session.Log) error {
+	err = s.lead(ctx, id, func(ctx context.Context, log *session.Log) error {
+		ctx, stop := context.WithTimeout(ctx, 2*time.Minute) // for the turn, without the wait
+		defer stop()
 		agent, err := harness.New(ctx, log, s.config)
 		if err != nil {
 			return err
 		}
 		out.Text, err = act(ctx, agent)
 		log.View(func(v *session.View) { out.Questions = v.Questions() })
-		if errors.Is(err, tool.ErrPending) {
+		if errors.Is(err, tool.ErrPending) { // the turn is paused, and the reply has its questions
 			return nil
 		}
 		return err
 	})
+	return out, err
+}
+
+func (s *service) serve(w http.ResponseWriter, r *http.Request, act action) {
+	id := r.PathValue("tenant") + "." + r.PathValue("session")
+	out, err := s.run(r.Context(), id, act)
 	switch {
 	case errors.Is(err, tool.ErrNoQuestion):
 		http.Error(w, "the session has no such open question", http.StatusNotFound)

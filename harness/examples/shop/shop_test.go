@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
@@ -18,7 +19,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/examples/shop/internal/login"
+	"github.com/keywave-go/keywave/harness/internal/oddtools"
+	"github.com/keywave-go/keywave/harness/openai"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -265,4 +269,39 @@ func TestSQLiteGetsItsOwnVersionOfLibc(t *testing.T) {
 	required, err := os.ReadFile(list("{{.GoMod}}", "modernc.org/sqlite"))
 	require.NoError(t, err)
 	assert.Contains(t, string(required), list("{{.Path}} {{.Version}}", "modernc.org/libc")+"\n")
+}
+
+func TestTwoResultsAtOnceBothReachTheModel(t *testing.T) {
+	shop := start(t, t.TempDir(), "")
+	for range 10 {
+		session := newSession("north")
+		asked := shop.say(session, "print 1, print 2").Questions
+		require.Len(t, asked, 2)
+		texts := make([]string, 2)
+		var requests sync.WaitGroup
+		for i, q := range asked {
+			requests.Go(func() {
+				status, out := shop.send(session+"/"+q.ID, fmt.Sprint("result=label", i))
+				assert.Equal(t, http.StatusOK, status)
+				texts[i] = out.Text
+			})
+		}
+		requests.Wait()
+		assert.ElementsMatch(t, []string{"", "label0 label1"}, texts)
+	}
+}
+
+// The guide for services prints run.
+func TestTheServiceSurvivesMishaps(t *testing.T) {
+	oddtools.Chat.TestMishaps(t, func(t *testing.T, client *http.Client, tools tool.Tools) oddtools.Say {
+		model, err := openai.New(openai.Config{Model: "m", BaseURL: oddtools.URL, Client: client})
+		require.NoError(t, err)
+		s := &service{config: harness.Config{Model: model, Tools: tools}, lead: sessionsIn(t.TempDir())}
+		return func(ctx context.Context, text string) error {
+			_, err := s.run(ctx, "chat", func(ctx context.Context, agent *harness.Agent) (string, error) {
+				return agent.Ask(ctx, text)
+			})
+			return err
+		}
+	})
 }

@@ -49,7 +49,16 @@ func newTools(s *store) (*tool.Set, error) {
 		}
 		tools = append(tools, t)
 	}
-	return tool.NewSet(tools...)
+	printLabel, err := tool.New(tool.Spec[byID, string]{
+		Name:        "print",
+		Description: "Prints the shipping label of an order.",
+		External:    true, // the user's browser does the work
+		Classify:    func(in byID) (plan.Call, error) { return plan.Reads(orderKey(in.ID)), nil },
+	})
+	if err != nil {
+		return nil, err
+	}
+	return tool.NewSet(append(tools, printLabel)...)
 }
 
 // The arguments name only the order, but the call also changes that order's customer.

@@ -11,7 +11,10 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
-// A history is the conversation as the model reads it. This one has only calls and their results.
+// A history is the conversation as the model reads it. This one has only calls and the texts of
+// their results. A real one also stores the user's text before the model is asked, the provider's
+// message with the calls, and the images in results. It pairs the provider's own IDs with the results
+// by their position.
 type history struct{ db *sql.DB }
 
 func openHistory(ctx context.Context, db *sql.DB) (history, error) {
@@ -61,7 +64,8 @@ func (h history) addResults(ctx context.Context, conversation string, m service.
 	return nil
 }
 
-// read returns the result of each call. One without a result has never reached the service.
+// read returns the result of each call. Providers refuse a call without one, which has never reached
+// the service. That holds only after the results of Cancel or Last were added, with the turn locked.
 func (h history) read(ctx context.Context, conversation string) (results []string, err error) {
 	tenant, err := login.Tenant(ctx)
 	if err != nil {

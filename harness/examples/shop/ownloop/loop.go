@@ -3,21 +3,48 @@ package main
 import (
 	"context"
 	"crypto/rand"
+	"database/sql"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/harness/examples/shop/internal/login"
 	"github.com/keywave-go/keywave/harness/service"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
 
+// A loop is the conversation with a model. The service stores the last message of each conversation,
+// with its questions and results. The history for the model is the loop's own.
 type loop struct {
 	svc     *service.Service
 	history history
 	turns   []exec.Option // with a domain that no tool uses
+
+	// model returns the next calls. It gets the results of all calls so far, and the user's new text.
+	model func(seen []string, text string) []tool.Call
+}
+
+// newLoop needs two different domains: one for the calls of the tools, and one for whole turns.
+func newLoop(ctx context.Context, db *sql.DB, tools tool.Tools, domain, turns exec.Domain) (loop, error) {
+	history, err := openHistory(ctx, db)
+	if err != nil {
+		return loop{}, err
+	}
+	store, err := service.NewSQLStore(ctx, db)
+	if err != nil {
+		return loop{}, err
+	}
+	pipeline := &tool.Pipeline{
+		Policy:         askAboutRefunds,
+		SkipDependents: true,
+		Budget:         tool.Budget{Result: 50_000}, // one huge result would fail every later request
+	}
+	tenant := exec.Tenant(login.Tenant)
+	svc, err := service.New(pipeline, tools, store, exec.In(domain), tenant, exec.GracePeriod(5*time.Second))
+	return loop{svc, history, []exec.Option{exec.In(turns), tenant}, standInModel}, err
 }
 
 // A reply has the open questions, or else the results of all calls of the conversation.
@@ -41,7 +68,8 @@ func (l loop) begin(ctx context.Context, conversation string) (_ context.Context
 	return ctx, func() { cancel(); lock.Leave() }, nil
 }
 
-// ask takes a message of the user, who can write again instead of answering.
+// ask takes a message of the user, who can write again instead of answering. If the model has failed
+// after an answer, ask with an empty text continues the turn. It also closes any open question.
 func (l loop) ask(ctx context.Context, conversation, text string) (reply, error) {
 	ctx, end, err := l.begin(ctx, conversation)
 	if err != nil {
@@ -86,7 +114,7 @@ func (l loop) askModel(ctx context.Context, conversation, text string, m service
 	if err != nil {
 		return nil, err
 	}
-	calls := standInModel(seen, text)
+	calls := l.model(seen, text)
 	for i := range calls { // a provider's IDs can be missing, or come again in the next message
 		calls[i].ID = rand.Text()
 	}

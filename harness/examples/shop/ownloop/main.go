@@ -17,10 +17,7 @@ import (
 	_ "modernc.org/sqlite"
 
 	"github.com/keywave-go/keywave/exec"
-	"github.com/keywave-go/keywave/harness/examples/shop/internal/login"
 	"github.com/keywave-go/keywave/harness/postgres"
-	"github.com/keywave-go/keywave/harness/service"
-	"github.com/keywave-go/keywave/tool"
 )
 
 var (
@@ -55,21 +52,10 @@ func run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	history, err := openHistory(ctx, db)
+	l, err := newLoop(ctx, db, tools, domain, turns)
 	if err != nil {
 		return err
 	}
-
-	store, err := service.NewSQLStore(ctx, db)
-	if err != nil {
-		return err
-	}
-	pipeline := &tool.Pipeline{Policy: askAboutRefunds, SkipDependents: true}
-	svc, err := service.New(pipeline, tools, store, exec.In(domain), exec.Tenant(login.Tenant))
-	if err != nil {
-		return err
-	}
-	l := loop{svc, history, []exec.Option{exec.In(turns), exec.Tenant(login.Tenant)}}
 
 	listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", *port))
 	if err != nil {

@@ -1,0 +1,50 @@
+package harness_test
+
+import (
+	"context"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/session"
+	"github.com/keywave-go/keywave/tool"
+)
+
+func TestTheReportOfAJobOutlivesAPauseAndACancel(t *testing.T) {
+	s, path := newShop(t), filepath.Join(t.TempDir(), "chat.jsonl")
+	ctx, cancel := context.WithCancel(north)
+	defer cancel()
+	var last session.Message
+	config := harness.Config{Tools: s.tools, Pipeline: s.pipeline, Options: s.options}
+	config.Model = func(ctx context.Context, r harness.Request) (session.Message, error) {
+		last = r.Messages[len(r.Messages)-1]
+		if len(r.Messages) == 1 {
+			return session.Message{Calls: shopCalls("refund 1")}, nil
+		}
+		cancel()
+		return session.Message{Content: tool.Text("Done.").Content}, ctx.Err()
+	}
+	_, err := reportJob(north, path, config, "first") // its turn pauses
+	require.NoError(t, err)
+	_, err = reportJob(north, path, config, "second")
+	require.NoError(t, err)
+
+	err = session.Lead(ctx, path, func(ctx context.Context, log *session.Log) error {
+		var questions []session.Question
+		log.View(func(v *session.View) { questions = v.Questions() })
+		require.Len(t, questions, 1, "the report has left the question open")
+		agent, err := harness.New(ctx, log, config)
+		require.NoError(t, err)
+		_, err = agent.Answer(ctx, questions[0].ID, yes)
+		return err
+	})
+	require.ErrorIs(t, err, context.Canceled)
+
+	answer, err := reportJob(north, path, config, "third")
+	require.NoError(t, err)
+	assert.Equal(t, "Done.", answer)
+	assert.Equal(t, "second\nthird", last.Text())
+}
