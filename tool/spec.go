@@ -189,6 +189,9 @@ type boundTool struct {
 var validName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)
 
 // New returns a tool, or an error that says what is wrong with the Spec.
+//
+// New remembers the schemas of the types In and Out, so it is cheap to build the same tools again,
+// for example for each request. A schema in Parameters is compiled each time.
 func New[In, Out any](s Spec[In, Out]) (*Tool, error) {
 	fail := func(format string, args ...any) (*Tool, error) {
 		return nil, fmt.Errorf("%w %s: %w", ErrSpec, clip.Shorten(strconv.Quote(s.Name), 100), fmt.Errorf(format, args...))

@@ -170,3 +170,24 @@ func TestSet(t *testing.T) {
 	assert.Nil(t, only.Lookup("unknown"))
 	assert.Same(t, c, only.Lookup("c"))
 }
+
+func TestToolsOfTheSameTypesShareNothingThatCanChange(t *testing.T) {
+	type page struct {
+		Number int `json:"number" jsonschema:"minimum=1"`
+	}
+	spec := tool.Spec[page, page]{Name: "a", Run: func(_ context.Context, in page) (page, error) { return in, nil }}
+	first := newTool(t, spec)
+	parameters, output := string(first.Parameters), string(first.Output)
+	clear(first.Parameters)
+	clear(first.Output)
+
+	second := newTool(t, spec)
+	assert.Equal(t, parameters, string(second.Parameters))
+	assert.Equal(t, output, string(second.Output))
+
+	// With Parameters, the tags of the same type do not apply.
+	spec.Name, spec.Parameters = "b", json.RawMessage(`{"type":"object"}`)
+	tools := newSet(t, second, newTool(t, spec))
+	results := run(t, new(tool.Pipeline), tools, call("a", `{"number":0}`), call("b", `{"number":0}`))
+	assert.Equal(t, []tool.Code{tool.InvalidArguments, ""}, codes(results))
+}

@@ -27,20 +27,16 @@ func Input(in reflect.Type, given json.RawMessage, unchecked bool) (check []*jso
 	var accepted json.RawMessage
 	switch {
 	case !custom(in, true):
-		if accepted, err = inferSchema(in, forCheck, given); err != nil {
-			return nil, nil, fmt.Errorf("type %v: %w", in, err)
+		inferred := inputOf(in, given)
+		if inferred.err != nil {
+			return nil, nil, inferred.err
 		}
-		s, err := compileSchema(accepted)
-		if err != nil {
-			return nil, nil, fmt.Errorf("type %v: %w", in, err)
+		check, accepted = []*jsonschema.Schema{inferred.compiled}, inferred.accepted
+		if len(given) == 0 {
+			return check, slices.Clone(inferred.shown), nil
 		}
-		check = append(check, s)
 	case len(given) == 0:
 		return nil, nil, fmt.Errorf("parameters are missing, and do not follow from %v", in)
-	}
-	if len(given) == 0 {
-		shown, err = inferSchema(in, forModel, nil)
-		return check, Complete(shown), err
 	}
 	given, err = rawjson.Plain(given)
 	if err != nil {
@@ -61,17 +57,6 @@ func Input(in reflect.Type, given json.RawMessage, unchecked bool) (check []*jso
 	return append([]*jsonschema.Schema{s}, check...), Complete(given), nil // the model knows this one: its errors come first
 }
 
-// Output returns the schema of what a body returns, or nil if it does not follow from the type.
-func Output(out reflect.Type) json.RawMessage {
-	if out.Kind() == reflect.Interface || custom(out, false) {
-		return nil
-	}
-	shown, err := inferSchema(out, forOutput, nil)
-	if err != nil {
-		return nil
-	}
-	return shown
-}
 
 // contradiction returns an error if no value, or none with some property, can satisfy both schemas.
 func contradiction(at string, given, inferred json.RawMessage) error {
