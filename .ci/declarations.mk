@@ -13,6 +13,7 @@ declarations:        ## how often tooltest finds each planted mistake, and that 
 	$(call planted,(direct|keys|rows|terse)) >"$$out" & \
 	$(call planted,(HTTP|files|memory|right)); status=$$?; \
 	wait $$! || status=1; cat "$$out"; exit $$status
+	$(GO) -C harness/examples/shop test -vet=off -count 1 -timeout 20m -v ./sqltools -run PlantedMistakes -planted.seeds $(SLOW_SEEDS)
 
 checkrules:          ## the example that checks rules against a published MCP server
 	@set -e; dir=$$(.ci/npm @modelcontextprotocol/server-memory@2026.8.31); \

@@ -47,7 +47,7 @@ func (c *checker[W]) explore(t rapid.TB) {
 			c.fitArguments(t, tested, seeds)
 		}
 	}
-	c.probes = withoutNonsense(c.probes, c.rawState)
+	c.probes = withoutNonsense(c.probes, c.rawState, examples)
 	sortByNovelty(c.probes)
 
 	c.source.probed = map[string][]tool.Call{}
@@ -96,9 +96,11 @@ func (c *checker[W]) probeVariations(t rapid.TB, v varier, seeds []tool.Call) {
 
 // withoutNonsense drops the failed calls with an argument that means nothing in this world, such
 // as a spelling that the tools refuse. Other failed calls stay: a change can make them succeed.
-func withoutNonsense(probes []*probe, state string) []*probe {
-	known := setOf(wordsOf(state))
-	for _, p := range filter(probes, (*probe).works) {
+// The user's own examples always make sense, even if they fail until after a sign-in.
+func withoutNonsense(probes []*probe, state string, examples []tool.Call) []*probe {
+	known, isExample := setOf(wordsOf(state)), setOf(examples)
+	makesSense := func(p *probe) bool { return p.works() || isExample[p.call] }
+	for _, p := range filter(probes, makesSense) {
 		for _, text := range slices.Concat(p.words, p.texts()) {
 			known[text] = true
 		}
