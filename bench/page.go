@@ -35,6 +35,7 @@ func (r *Report) Summary() []string {
 	if r.Several == 0 && r.untimed.Single > 0 {
 		say("If your host saves each result right behind its call, that hides which calls were one message: save the responses.")
 	}
+	all = append(all, r.conflictSummary()...)
 	if r.EquallyLong {
 		return append(all, r.untimedSummary()...)
 	}

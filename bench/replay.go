@@ -40,6 +40,15 @@ type Report struct {
 	// counts as one second, and Recorded is 0. If other messages have times, Waits is about those.
 	EquallyLong bool `json:"equallyLong,omitempty"`
 
+	// Conflicting counts the messages of a provider in which, by the rules, two calls use the same
+	// resource and one of them writes it. What a tool without claims uses is not known, so its calls
+	// do not count.
+	Conflicting int `json:"conflicting"`
+
+	// Conflicts has those messages for each pair of tools, the most frequent pair first. The example
+	// is two calls from the first place, with their arguments as the detail.
+	Conflicts []Finding `json:"conflicts,omitempty"`
+
 	// NoRule has the sorted names of the tools that count as running alone because they have no rule.
 	NoRule []string `json:"noRule,omitempty"`
 
@@ -48,6 +57,8 @@ type Report struct {
 
 	// Unread says which logs could not be read completely. Replay leaves it to its caller.
 	Unread []string `json:"unread,omitempty"`
+
+	untimedLacksRules bool // a provider's message has a call that no rule fits
 
 	untimed Waits  // of a provider's messages
 	unknown []Call // a call of each of the first tools that count in Waits without a fitting rule
@@ -144,7 +155,9 @@ func ReplayWith(messages iter.Seq[*transcript.Message], limit, keep int, declare
 	if r.Waits.Messages == 0 && r.untimed.Messages > 0 {
 		r.Waits, r.EquallyLong = r.untimed, true
 	}
-	slices.SortStableFunc(r.Overlaps, func(a, b Finding) int { return b.Count() - a.Count() })
+	mostFrequentFirst := func(a, b Finding) int { return b.Count() - a.Count() }
+	slices.SortStableFunc(r.Overlaps, mostFrequentFirst)
+	slices.SortStableFunc(r.Conflicts, mostFrequentFirst)
 	slices.SortStableFunc(r.Faster, func(a, b Finding) int { return cmp.Compare(b.Saved, a.Saved) })
 	return r
 }
@@ -172,6 +185,7 @@ func (r *Report) add(m *transcript.Message, calls []Call, limit, keep int) {
 	recorded := measure(m, calls)
 	if m.Agent == ofProvider {
 		r.addUntimed(calls, limit)
+		r.noteConflicts(m, calls, keep)
 	}
 	if len(calls) == 1 {
 		if recorded != nil {

@@ -18,8 +18,8 @@
 //	pi           ~/.pi/agent/sessions/**/*.jsonl
 //	qwen         ~/.qwen/projects/*/chats/*.jsonl
 //
-// Any other file can have responses, conversations or requests of OpenAI, Anthropic or Gemini, also
-// within records of the host's own. Their agent is "provider", and they have no times.
+// Any other file can have responses, conversations or requests of OpenAI, Anthropic, Gemini or Bedrock,
+// also within records of the host's own. Their agent is "provider", and they have no times.
 //
 //   - Items of the Responses API are one message until the next result. So if a host has saved each
 //     result right behind its call, every call counts as a message of its own.
@@ -30,5 +30,6 @@
 //   - A file that does not show which calls were one message, or which messages are repeats, is an
 //     error.
 //
-// Calls in a form that it does not know are counted in [Log].Unread, so that a log is never taken for one without calls.
+// It does not read the histories of frameworks, or traces. What looks like a call in such a form is
+// counted in [Log].Unread. That goes by names such as "tool_call", so it can miss calls under other names.
 package transcript

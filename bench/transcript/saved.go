@@ -30,6 +30,7 @@ type saved struct {
 	responses     []*Message
 
 	found     bool // it has a response or an entry of a conversation
+	hasCalls  bool // one of those has calls
 	unread    int
 	problem   string // of the first one that is not read
 	ambiguous error
@@ -181,10 +182,28 @@ func (s *saved) searchList(value []byte, depth int) (found bool) {
 
 func (o *savedObject) isOfModel() bool { return o.Role == "assistant" || o.Role == "model" }
 
+// isOfBedrock reports whether the object is a message with calls in the form of Bedrock's Converse.
+func (o *savedObject) isOfBedrock() bool {
+	if !bytes.Contains(o.Content, []byte(`"toolUse"`)) { // spares other messages the decoding
+		return false
+	}
+	var parts []struct{ ToolUse json.RawMessage }
+	decode(o.Content, &parts)
+	for _, part := range parts {
+		if part.ToolUse != nil {
+			return true
+		}
+	}
+	return false
+}
+
 // asResponse returns a message in a form that tool.ParseCalls takes, or nil if it is not the model's.
 func (o *savedObject) asResponse(value []byte) []byte {
 	if o.Role != "" && !o.isOfModel() {
 		return nil
+	}
+	if o.isOfBedrock() {
+		return fmt.Appendf(nil, `{"output":{"message":%s}}`, value)
 	}
 	if o.Parts == nil && o.Candidates == nil {
 		return value
@@ -209,6 +228,7 @@ func (s *saved) parse(response []byte, line int) *Message {
 	if len(calls) == 0 {
 		return nil
 	}
+	s.hasCalls = true
 	m := &Message{Agent: provider, File: s.file, Line: line, Dir: "/", NoClock: true}
 	for _, call := range calls {
 		call.Arguments = oneSpelling(call.Arguments)

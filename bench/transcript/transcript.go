@@ -54,6 +54,7 @@ type Call struct {
 func Read(file string) (*Log, error) {
 	r := &reader{file: file, messages: map[string]*Message{}, calls: map[string]*Call{}}
 	s := &saved{file: file}
+	hasForeignCalls := false
 	damaged, err := records(file, func(line int, value []byte) {
 		r.line = line
 		for _, record := range elements(value) {
@@ -63,6 +64,7 @@ func Read(file string) (*Log, error) {
 		}
 		if !r.isOfAgent() {
 			s.read(line, value)
+			hasForeignCalls = hasForeignCalls || !s.hasCalls && foreignCall.Match(value)
 		}
 	})
 	if err != nil {
@@ -75,6 +77,9 @@ func Read(file string) (*Log, error) {
 		log, err := s.log(damaged)
 		if err != nil || len(log.Messages) > 0 || s.found && s.unread > 0 {
 			return log, err
+		}
+		if hasForeignCalls {
+			r.log.Unread = max(r.log.Unread, 1)
 		}
 	}
 	if n := r.log.Unread; n > 0 {
@@ -144,7 +149,17 @@ func (e *record) hasAgentsMessage() bool {
 }
 
 // callLike finds what looks like a call, whoever has written the log: {"type": "tool-use"}, {"tool_calls": …}.
-var callLike = regexp.MustCompile(`"type"\s*:\s*"(tool|function)[-_/]?([uU]se|[cC]alls?)"|"(tool|function)[-_]?([uU]se|[cC]alls?)"\s*:`)
+var callLike = regexp.MustCompile(`"type"\s*:\s*"(tool|function)[-_/]?([uU]se|[cC]alls?)"|` +
+	`"(tool|function)[-_]?([uU]se|[cC]alls?|Request)"\s*:`)
+
+// foreignCall also finds the calls of frameworks and traces, whose JSON can be within a string. It is
+// only for files from which nothing was read: in an agent's log, results and prompts would match too.
+var foreignCall = regexp.MustCompile(strings.NewReplacer(
+	"CALL", `(tool|function)[-_/]?(use|call|request|invocation)s?`,
+	"QUOTE", `\\*"`,
+).Replace(`(?i)"CALL(_?ids?)?QUOTE\s*:\s*(\[\s*)?(\{|QUOTE\w)|` + // a member that is not empty
+	`(type|kind)QUOTE\s*:\s*QUOTECALL|` +
+	`\.tool_calls\.\d|[".]tool\.name"|"run_type"\s*:\s*"tool"`)) // the attributes of spans
 
 // read reads a record. It ignores members of a type that it does not expect.
 func (r *reader) read(data []byte) {

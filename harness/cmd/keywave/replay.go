@@ -15,12 +15,16 @@ import (
 )
 
 type replayCommand struct {
-	Paths []string `arg:"" name:"path" help:"Log of Claude Code, Codex, Copilot, Cursor, Gemini, OpenCode, Pi, Qwen Code or keywave; saved responses, conversations or requests of OpenAI, Anthropic or Gemini; or a directory with such files."`
+	Paths []string `arg:"" name:"path" help:"Log of Claude Code, Codex, Copilot, Cursor, Gemini, OpenCode, Pi, Qwen Code or keywave; saved responses, conversations or requests of OpenAI, Anthropic, Gemini or Bedrock; or a directory with such files."`
 	HTML  string   `name:"html" placeholder:"FILE" help:"Write an HTML page with the messages that went wrong or could be faster."`
 	Rules string   `placeholder:"FILE" help:"Rules that say what your other tools read and write, as for keywave mcp."`
 	Limit limit    `default:"8" help:"How many calls of a message run at the same time in the comparison."`
 	JSON  bool     `name:"json" help:"Print JSON, with the place of every message in a finding, and every log that could not be read."`
 }
+
+const howToConvert = "If a file has calls in a form that keywave cannot read, such as that of a framework, " +
+	"convert each message with calls to one line like this:\n" +
+	`{"role":"assistant","tool_calls":[{"function":{"name":"get_order","arguments":{"id":"7"}}}]}`
 
 func (c *replayCommand) Run(out output) error {
 	for _, path := range c.Paths {
@@ -44,10 +48,7 @@ func (c *replayCommand) Run(out output) error {
 	report := bench.ReplayWith(logs.messages, int(c.Limit), keep, declared)
 	report.Unread = logs.unread
 	if report.Messages == 0 {
-		if len(logs.unread) > 0 {
-			return fmt.Errorf("no tool calls could be read: %s", strings.Join(firstOf(logs.unread, 3), "; "))
-		}
-		return fmt.Errorf("there are no logs with tool calls in %s", strings.Join(firstOf(c.Paths, 3), ", "))
+		return logs.noCalls()
 	}
 	if c.HTML != "" {
 		page, err := report.Page()
@@ -62,6 +63,9 @@ func (c *replayCommand) Run(out output) error {
 		return writeJSON(out, report)
 	}
 	printReport(out, report)
+	if logs.mayNeedConverting {
+		fmt.Fprintln(out, howToConvert)
+	}
 	return nil
 }
 
@@ -84,6 +88,20 @@ func firstOf(list []string, n int) []string {
 type recordedLogs struct {
 	paths  []string
 	unread []string
+
+	mayNeedConverting bool // an unread file can have calls in an unknown form
+}
+
+// noCalls returns the error for logs from which no call was read.
+func (l *recordedLogs) noCalls() error {
+	if len(l.unread) == 0 {
+		return fmt.Errorf("there are no logs with tool calls in %s. %s", strings.Join(firstOf(l.paths, 3), ", "), howToConvert)
+	}
+	err := fmt.Errorf("no tool calls could be read: %s", strings.Join(firstOf(l.unread, 3), "; "))
+	if l.mayNeedConverting {
+		return fmt.Errorf("%w. %s", err, howToConvert)
+	}
+	return err
 }
 
 func (l *recordedLogs) messages(yield func(*transcript.Message) bool) {
@@ -133,9 +151,14 @@ func (l *recordedLogs) read(file string) []*transcript.Message {
 		return nil // directories also have other files
 	case err != nil:
 		l.unread = append(l.unread, err.Error())
+		l.mayNeedConverting = l.mayNeedConverting || errors.Is(err, transcript.ErrUnknown)
 		return nil
+	case log.Unread > 0 && len(log.Messages) == 0:
+		l.unread = append(l.unread, file+": "+strings.Join(log.Problems, "; ")+"; the file is left out")
+		l.mayNeedConverting = true
 	case log.Unread > 0:
 		l.unread = append(l.unread, file+": "+strings.Join(log.Problems, "; "))
+		l.mayNeedConverting = l.mayNeedConverting || log.Messages[0].Agent == "provider"
 	}
 	return log.Messages
 }
@@ -164,6 +187,11 @@ func isFile(path string) bool {
 func printReport(out output, r *bench.Report) {
 	for _, sentence := range r.Summary() {
 		fmt.Fprintln(out, command.Printable(sentence))
+	}
+	// A host's own records around Anthropic's messages look like the log of a coding agent.
+	if r.NoStart > 0 && r.Waits.Messages == 0 {
+		fmt.Fprintln(out, "The files were read as an agent's logs. Without the times of their calls, they cannot be compared "+
+			"with the rolling pool. If they are your host's own records, save only the messages in them, one on each line.")
 	}
 	for _, findings := range []struct {
 		title string
