@@ -20,16 +20,9 @@ func printSummary(out io.Writer) {
 	coding := compare(usual.limit, recordings)
 	random := usual.compare()
 
-	fmt.Fprintf(out, `- **Running all calls at once is unsafe.** In %d of the shop's %s messages with several calls, the
-  reverse order changes something. In %d, it changes the final state or which calls succeed.
-- **Running them one by one is slow.** If all calls take equally long, those messages take %.1f times
-  as long as with the rolling pool.
-- **keywave keeps the order, and is somewhat faster than that pool.** On those messages it saves %.0f%% to
-  %.0f%% if all calls take equally long, and %.0f%% to %.0f%% if they take between 1 ms and 1 s. For coding
-  agents, with their recorded times, it saves %.0f%%.
-
-`, changed, thousands(len(retail)), serious, ratio(exact[serial].Time, exact[serial].Rolling),
-		saved(simple), saved(exact), saved(spreadSimple), saved(spreadExact), saved(coding))
+	fmt.Fprintf(out, "In %d of the shop's %s messages with several calls, running the calls in reverse changes\n"+
+		"something. In %d, it changes the final state or which calls succeed.\n\n",
+		changed, thousands(len(retail)), serious)
 
 	fmt.Fprintln(out, "| messages with several calls              | one by one | waves | keyed |")
 	fmt.Fprintln(out, "|------------------------------------------|-----------:|------:|------:|")
@@ -39,12 +32,11 @@ func printSummary(out io.Writer) {
 	}
 	row("the shop, equal times, simple claims", simple)
 	row("the shop, equal times, exact claims", exact)
+	row("the shop, 1 ms to 1 s, simple claims", spreadSimple)
+	row("the shop, 1 ms to 1 s, exact claims", spreadExact)
 	row("coding agents, recorded times", coding)
 	row("5,000 random, a third of the calls write", random)
 
 	fmt.Fprintf(out, "\nWaves were slower than the rolling pool in %d of the random messages, by up to %.2f times,\n"+
 		"and keyed in %d of them.\n", random[waves].Slower, random[waves].Worst, random[keyed].Slower)
 }
-
-// saved returns the percentage of the rolling pool's time that waves save.
-func saved(c []bench.Comparison) float64 { return 100 * (1 - ratio(c[waves].Time, c[waves].Rolling)) }

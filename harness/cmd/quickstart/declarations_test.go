@@ -128,6 +128,10 @@ func TestDeclarationsConflictAsThePagesSay(t *testing.T) {
 		{write("a.txt"), write("./src/../a.txt"), true},
 		{write("a.txt"), write("b.txt"), false},
 		{plan.Writes("customers/C2"), plan.Reads("customers/C2"), true},
+		{plan.Reads("a.txt"), plan.Reads("b.txt"), false},
+		{plan.Reads("a.txt"), plan.Writes("a.txt"), true},
+		{plan.Call{ConcurrencySafe: true}, plan.Call{ConcurrencySafe: true}, false},
+		{plan.Call{ConcurrencySafe: true}, plan.Call{ConcurrencySafe: false}, true},
 		// Package plan
 		{plan.Reads("orders/1"), plan.Reads("orders/1"), false},
 		{plan.Writes("orders/1"), plan.Reads("orders/1"), true},
@@ -146,4 +150,10 @@ func TestDeclarationsConflictAsThePagesSay(t *testing.T) {
 	} {
 		assert.Equal(t, tt.conflict, plan.Conflict(tt.a, tt.b), "row %d: %v and %v", i+1, tt.a, tt.b)
 	}
+}
+
+func TestPlainFirstFitReadsBeforeTheCopyAsTheREADMESays(t *testing.T) {
+	calls := []plan.Call{plan.Writes("A"), plan.Join(plan.Reads("A"), plan.Writes("B")), plan.Reads("B")}
+	assert.Equal(t, [][]int{{0, 2}, {1}}, plan.Waves(plan.NewFirstFit(), calls...))
+	assert.Equal(t, [][]int{{0}, {1}, {2}}, plan.Waves(plan.NewWaves(), calls...))
 }

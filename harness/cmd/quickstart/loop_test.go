@@ -1,62 +1,109 @@
 package main
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
+	"io"
+	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/harness/internal/oddtools"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
 
-// Chat stands for a host's client of its provider. This one plays back responses.
-type Chat struct {
-	responses []string
-	results   []string
-}
-
-const pausedTurn = `{"type": "message", "role": "assistant", "content": [], "stop_reason": "pause_turn"}`
-
-func (c *Chat) Ask(context.Context, []*tool.Tool) (response []byte, paused bool, err error) {
-	next := c.responses[0]
-	c.responses = c.responses[1:]
-	return []byte(next), next == pausedTurn, nil
-}
-
-func (c *Chat) AddResult(id, text string) { c.results = append(c.results, id+" "+text) }
-
 var domain = exec.NewDomain() // keeps the calls of all conversations apart
 
 func converse(ctx context.Context, chat *Chat, tools *tool.Set) error {
+	pipeline := &tool.Pipeline{Budget: tool.Budget{Result: 50_000}} // shortens longer results
 	for {
-		// Offer the model the Name, Description and Parameters of each tool.
 		response, paused, err := chat.Ask(ctx, tools.List())
 		if err != nil {
 			return err
 		}
-		calls, err := tool.ParseCalls(response) // the JSON of the whole response
+		calls, err := tool.ParseCalls(response)
 		if err != nil {
 			return err
 		}
-		if len(calls) == 0 && !paused { // a paused turn, such as Anthropic's pause_turn, goes on
-			return nil
+		if len(calls) == 0 && !paused {
+			return nil // the model has answered
 		}
-		results, err := tool.Run(ctx, tools, calls, exec.In(domain))
-		if err != nil {
-			return err
-		}
+		// Without a grace period, no timeout ends the wait for a tool that ignores its context.
+		results, err := pipeline.Run(ctx, tools, calls, exec.In(domain), exec.GracePeriod(5*time.Second))
+
+		// Even after a cancel, each call has a result. Providers refuse a history that lacks one.
 		for i, r := range results {
-			text := r.Text() // if r.IsError, it tells the model why
+			text := r.Text() // for a failed call, this tells the model why
 			if strings.TrimSpace(text) == "" {
 				text = "(no output)" // Anthropic refuses a blank text
 			}
-			chat.AddResult(calls[i].ID, text)
+			chat.AddResult(calls[i], text, r.IsError)
+		}
+		if err != nil {
+			return err
 		}
 	}
+}
+
+// Chat stands for a host's client of its provider. This one speaks chat completions, and does what
+// the README says that it must.
+type Chat struct {
+	client   *http.Client
+	messages []json.RawMessage
+}
+
+func (c *Chat) add(message any) {
+	encoded, _ := json.Marshal(message)
+	c.messages = append(c.messages, encoded)
+}
+
+func (c *Chat) Ask(ctx context.Context, tools []*tool.Tool) (response []byte, paused bool, err error) {
+	body, _ := json.Marshal(map[string]any{"messages": c.messages, "tools": tools})
+	request, _ := http.NewRequestWithContext(ctx, http.MethodPost, oddtools.URL, bytes.NewReader(body))
+	reply, err := c.client.Do(request)
+	if err != nil {
+		return nil, false, err
+	}
+	defer reply.Body.Close()
+	response, _ = io.ReadAll(reply.Body)
+	var completion struct {
+		Choices    []struct{ Message map[string]any }
+		StopReason string `json:"stop_reason"` // for the test with Anthropic's pause
+	}
+	err = json.Unmarshal(response, &completion)
+	for _, choice := range completion.Choices {
+		calls, _ := choice.Message["tool_calls"].([]any)
+		if len(calls) > 0 || choice.Message["content"] != nil {
+			choice.Message["role"] = "assistant"
+			c.add(choice.Message)
+		}
+	}
+	return response, completion.StopReason == "pause_turn", err
+}
+
+func (c *Chat) AddResult(call tool.Call, text string, failed bool) {
+	c.add(map[string]any{"role": "tool", "tool_call_id": call.ID, "content": text, "failed": failed})
+}
+
+// The README says that Ask must repair the IDs.
+func TestTheLoopSurvivesMishaps(t *testing.T) {
+	host := func(t *testing.T, client *http.Client, tools tool.Tools) oddtools.Say {
+		set, err := tool.NewSet(tools.List()...)
+		require.NoError(t, err)
+		chat := &Chat{client: client}
+		return func(ctx context.Context, text string) error {
+			chat.add(map[string]string{"role": "user", "content": text})
+			return converse(ctx, chat, set)
+		}
+	}
+	oddtools.Chat.TestMishaps(t, host, oddtools.EmptyIDs, oddtools.RepeatedIDs)
 }
 
 func TestTheLoopGoesOnAfterAPauseAndAFailedCall(t *testing.T) {
@@ -64,17 +111,21 @@ func TestTheLoopGoesOnAfterAPauseAndAFailedCall(t *testing.T) {
 	require.NoError(t, err)
 	tools, err := tool.NewSet(all...)
 	require.NoError(t, err)
-	chat := &Chat{responses: []string{
-		pausedTurn,
+	responses := []string{
+		`{"type": "message", "role": "assistant", "content": [], "stop_reason": "pause_turn"}`,
 		`{"calls": [{"id": "1", "name": "unknown", "arguments": {}},
 			{"id": "2", "name": "add", "arguments": {"list": "shop", "text": "tea"}}]}`,
 		`{"type": "message", "role": "assistant", "content": [], "stop_reason": "end_turn"}`,
-	}}
+	}
+	chat := &Chat{client: oddtools.Client(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		io.WriteString(w, responses[0])
+		responses = responses[1:]
+	}))}
 	require.NoError(t, converse(t.Context(), chat, tools))
-	assert.Empty(t, chat.responses)
-	require.Len(t, chat.results, 2)
-	assert.Contains(t, chat.results[0], "unknown")
-	assert.Equal(t, `2 ["milk","tea"]`, chat.results[1])
+	assert.Empty(t, responses)
+	require.Len(t, chat.messages, 2)
+	assert.Regexp(t, `unknown.*"failed":true`, string(chat.messages[0]))
+	assert.JSONEq(t, `{"role":"tool","tool_call_id":"2","content":"[\"milk\",\"tea\"]","failed":false}`, string(chat.messages[1]))
 }
 
 func TestThePipelineSkipsWhatDependsOnARefusedCall(t *testing.T) {
@@ -97,14 +148,14 @@ func TestThePipelineSkipsWhatDependsOnARefusedCall(t *testing.T) {
 	}
 
 	pipeline := &tool.Pipeline{
-		Policy:         askAboutAdding, // allows a call, denies it, or wants a person to decide
+		Policy:         askAboutAdding, // allows a call, denies it, or asks for an approval
 		Approve:        askUser,
-		SkipDependents: true, // after a no or a failure, skip the changes that conflict with it
+		SkipDependents: true, // if a write fails or is rejected, skip later writes that conflict with it
 	}
 	results, err := pipeline.Run(ctx, tools, calls,
 		exec.In(domain),
-		exec.Limit(4),             // calls at once; the default is 8
-		exec.Admit(plan.NewKeyed), // no waves: a call waits only for those that it conflicts with
+		exec.Limit(4),             // how many calls run at once; the default is 8
+		exec.Admit(plan.NewKeyed), // no waves: a call waits only for the calls that it conflicts with
 	)
 	require.NoError(t, err)
 	assert.Equal(t, tool.ApprovalRejected, results[0].Code)
