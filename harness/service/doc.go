@@ -12,7 +12,8 @@
 // The store has the last message of each conversation, and what was allowed with "always". Store
 // calls in your history before you pass them to Run, under IDs of your own, and add results by those
 // IDs. Begin each message of the user with [Service.Cancel], and add its results too. A call that
-// still has none has not run. harness/SERVICES.md has the whole loop.
+// still has none has not run. harness/SERVICES.md lists what your loop must do, and
+// harness/examples/shop/ownloop is an example.
 //
 // Several questions can be open at once. They do not expire, and can be answered in any order. The
 // call of an external tool ([tool.Spec.External]) is a question whose answer is its result.
