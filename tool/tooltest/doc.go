@@ -48,12 +48,14 @@
 //  6. It tries random messages of 2 to 8 calls. Only this step depends on rapid's seed.
 //
 // If an example succeeds only after earlier ones, such as a sign-in, all this is repeated in worlds
-// that start after those. A report then begins with them.
+// that start after those examples. A report then begins with them. Check recognizes a refused call
+// by its error. If your tools refuse with an ordinary result, let the fresh world start signed in.
 //
 // # What it can miss
 //
-// A pass is evidence, and no proof. exec.CheckClaims in your storage layer is the check that needs
-// no luck: it fails for every access that a call has not claimed.
+// A passing test can still miss a mistake. To catch an undeclared access when it happens, also call
+// exec.CheckClaims in your storage layer. That check has a gap of its own: it cannot see what a
+// database does by itself, through foreign keys, cascades, unique columns or generated ids.
 //
 // A mistake stays hidden if no call reaches it. If cancelling an order refunds a gift card, the
 // fresh world needs an order that was paid with one. It must also be small: the variations of an

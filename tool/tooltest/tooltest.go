@@ -74,10 +74,10 @@ type World[W any] struct {
 // because nothing is known about such a tool. It skips external tools ([tool.Spec.External]) and
 // their examples, and says so in the log.
 //
-// A pass is evidence, and no proof: the package's documentation lists what the test can miss. With
-// -v, it logs the examples that fail, and how many records each tool has changed. Read that: a
-// mistake can hide in a tool that has changed few. The log tells records apart by the paths in a
-// digest that is JSON, and otherwise by lines.
+// A passing test can still miss a mistake, as the package's documentation explains. With -v, Check
+// logs the examples that fail, and how many records each tool has changed. Read that log, because a
+// mistake can hide in a tool that has changed only a few records. If the digest is JSON, the log
+// tells records apart by their paths. Otherwise it takes each line for a record.
 //
 // The flags of package rapid apply: -rapid.checks sets the number of random messages, 100 by
 // default. Rapid keeps those that have failed in testdata/rapid.
@@ -121,7 +121,8 @@ func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, e
 //	}
 //
 // Run it with -fuzzminimizetime 1x, or the fuzzer spends its time on shortening inputs. The input
-// chooses calls that the search of Check has found, and other values for their arguments.
+// chooses calls that the search of Check has found, and other values for their arguments. Fuzzing
+// suits stores in memory. With a database, fresh worlds are too slow for it to try many inputs.
 //
 // Keep a test with Check too: only that tries pairs, and reports tools that never succeed. The
 // fuzzer starts several processes, so add -parallel 1 if their worlds would share a database. The
