@@ -7,20 +7,25 @@ import (
 	"github.com/keywave-go/keywave/plan"
 )
 
-// CheckClaims returns an [*UnclaimedError] unless the call whose body was given ctx has claimed all
-// that need names. Call it in a storage layer, before each read and write:
+// CheckClaims verifies that the running call has claimed everything in need, and returns an
+// [*UnclaimedError] if it has not. The context must be the one that the call's body received, or
+// derived from it. Call CheckClaims in a storage layer, before each read and write:
 //
 //	if err := exec.CheckClaims(ctx, plan.Writes("customers/"+id)); err != nil {
 //		return err
 //	}
 //
-// A wrong declaration then fails at the first call, whether or not another call overlaps it. This
-// works in lanes and at gates, with or without a domain. An exclusive call has every claim, and one
-// that only makes calls has none. A call that a body makes has no more than that body.
+// A wrong declaration then fails at once, whether or not another call is running. The check sees
+// only what you pass to it, and not what a database does by itself, such as a cascading delete.
 //
-// If the body has returned, the error is [ErrLeaseEnded], and if its lease is lost, [ErrLeaseLost].
-// Outside of a body CheckClaims returns nil: in other code of the host, in a look-up, a policy, an
-// observer or a review, and after [Detach]. Middleware counts as part of the body.
+// An exclusive call may use anything. A call with [plan.Call.MakesCalls] may use nothing itself. If
+// an outer call holds claims, its nested calls may use only what it has claimed too. The check
+// works in lanes and at gates, with or without a domain.
+//
+// If the body has already returned, the error is [ErrLeaseEnded]. If the domain has lost the call's
+// claims, it is [ErrLeaseLost]. Middleware is treated as part of the body. Everywhere else
+// CheckClaims returns nil: in a look-up, a policy, an observer or a review, in other code of the
+// host, and after [Detach].
 func CheckClaims(ctx context.Context, need plan.Call) error {
 	h, _ := ctx.Value(checkedKey{}).(*holder)
 	if h == nil {
@@ -39,8 +44,9 @@ func CheckClaims(ctx context.Context, need plan.Call) error {
 	return unclaimed
 }
 
-// OnUnclaimed sets a function that sees each [*UnclaimedError] of [CheckClaims], even if the tool
-// ignores the error. It must be safe for concurrent use. Calls that a body makes inherit it.
+// OnUnclaimed sets a function that receives each [*UnclaimedError] of [CheckClaims], even if the
+// tool ignores the error. The function must be safe for concurrent use. It also applies to nested
+// calls.
 func OnUnclaimed(report func(*UnclaimedError)) Option {
 	return func(o *options) error {
 		if report == nil {
@@ -57,13 +63,15 @@ func OnUnclaimed(report func(*UnclaimedError)) Option {
 	}
 }
 
-// StrictNesting refuses an exclusive call, such as one of an undeclared tool, with [ErrUncovered]
-// if it is made in the body of a call that has only some claims. Without it, that call runs alone
-// among the calls of this body only, and can lose the update of a call in another body.
+// StrictNesting refuses nested calls that might use more than their outer call has claimed. Use it
+// if your tools run sub-agents. It also applies to calls that are nested more deeply.
 //
-// It also refuses claims that the outer call lacks, which otherwise only a domain does.
+// If the outer call is not exclusive, an exclusive nested call, such as one of an undeclared tool,
+// fails with [ErrUncovered]. Without this option, that call runs alone only among the nested calls
+// of the same body, so it can overwrite a change of a call elsewhere.
 //
-// Use it if tools run sub-agents. Calls that a body makes inherit it.
+// StrictNesting also refuses a nested call that has a claim which the outer call lacks. Without
+// this option, only a domain refuses such a call.
 func StrictNesting() Option {
 	return func(o *options) error {
 		o.strict = true

@@ -1,64 +1,77 @@
 // Package exec runs calls concurrently where they do not conflict, and returns their results in
 // order.
 //
-// Say what each call uses, and pass a function that runs call i. Here the read waits for the first
-// write, and the two writes overlap:
+// Say what each call uses, and pass a function that runs call number i. That function is called the
+// body of the call. In this example the two writes overlap, and the read waits for the write of its
+// key:
 //
 //	calls := []plan.Call{plan.Writes("a"), plan.Reads("a"), plan.Writes("b")}
 //	results, err := exec.Run(ctx, calls, func(ctx context.Context, i int) (string, error) {
 //		return work[i](ctx)
 //	})
 //
-// Like an errgroup, [Run] stops at the first error. For the tool calls of a model use package tool,
-// where the other calls go on after an error. It takes the same options.
+// Like an errgroup, [Run] stops at the first error. For the tool calls of a model, use package tool
+// instead, where a failed call does not stop the others. Package tool takes the same options.
 //
-// # Several sessions
+// Most hosts need only Run and the options [In], [Limit], [Admit] and [GracePeriod]. The types
+// [Lane], [Job] and [Gate] are for authors of frameworks and adapters.
 //
-// One Run keeps only its own calls apart. Concurrent runs need a common [Domain], which works like
-// a table of locks:
+// # Several conversations
+//
+// One Run keeps only its own calls apart. To keep the calls of concurrent runs apart too, give them
+// the same [Domain], which works like a table of locks:
 //
 //	domain := exec.NewDomain() // once for the process
 //	results, err := exec.Run(ctx, calls, body, exec.In(domain))
 //
-// [Tenant] divides a domain among customers that share nothing. [Limit] bounds the calls of one run,
-// [Group] those of some tools in all runs, and [Shared] all calls. With [CheckClaims], a storage
-// layer makes sure that each call has declared what it uses.
+// [Tenant] divides a domain among customers who share no data. With [CheckClaims], a storage layer
+// can verify that a call has declared what it uses.
 //
-// # Sub-agents
+// Three options limit how many calls run at once. [Limit] applies to one run, and [Shared] to all
+// runs that share a semaphore. [Group] applies to the calls of certain tools, so it works with
+// package tool but has no effect on the calls of [Run].
 //
-// The function that runs a call is its body. A body can make inner calls by passing its context to
-// Run. They may use only what the outer call has claimed. A domain checks their claims, but trusts
-// an inner call that declares nothing. [StrictNesting] refuses such a call, and checks the others
-// even without a domain.
+// # Nested calls and sub-agents
 //
-// For a sub-agent, set [plan.Call.MakesCalls]: the outer call then holds no claims, and the inner
-// calls take their own. Work that goes on after its call has returned needs [Detach].
+// A body can make nested calls by passing its context to Run. The nested calls may use only what
+// the outer call has claimed. In a domain, a nested call that claims more is refused, but one that
+// declares nothing is trusted and runs. [StrictNesting] refuses both kinds, with or without a
+// domain.
+//
+// A sub-agent usually cannot know beforehand what it will use. Set [plan.Call.MakesCalls] for it.
+// The outer call then holds no claims, and each nested call takes its own. Work that continues
+// after its call has returned needs the context that [Detach] returns.
 //
 // # Claims that depend on earlier calls
 //
-// What a call uses can depend on something that an earlier call changes, such as where a link
-// leads, or which customer an order belongs to. So a call is classified again before it starts, and
-// before a later call passes it. That gives the results of running the calls one by one, if
-// classifications keep two rules:
+// What a call uses can depend on something that an earlier call changes, such as the target of a
+// symbolic link, or the customer to whom an order belongs. For this reason, a [Job] is asked for
+// its claims again before it starts, and before a later call overtakes it. Package tool does the
+// same. The results are then those of running the calls one by one, provided that each look-up
+// follows two rules:
 //
-//  1. Claim what you have looked at: the link as well as its target.
-//  2. If a call that is not exclusive can redirect the look-up, claim every possible target.
+//  1. Claim everything that the look-up reads, such as the link as well as its target.
+//  2. If a call that is not exclusive can change the answer, claim every possible answer.
 //
-// The simplest way to keep the second rule is to make every call exclusive that can redirect a
-// look-up, such as one that makes a link, moves an order to another customer, or replaces tools.
+// The simplest way to follow the second rule is to make every call exclusive that can change the
+// answer of a look-up. Examples are calls that create a link, move an order to another customer, or
+// replace tools.
 //
 // # Lanes and gates
 //
-// Run and package tool are built on a [Lane], which takes calls at any time. Each is a [Job] that
-// goes through these stages:
+// Run and package tool are built on a [Lane], which accepts calls at any time. Each call is a [Job]
+// that goes through these stages:
 //
 //	Submit → Classify → admission → Prepare → Approve → claims, permits → Run → Settled → Commit
 //
-// Bodies return in any order, but results are committed in the order of the calls. When a body
-// returns, the lane first records its outcome and commits the results whose turn has come. Only
-// then does it start the next body, so a result can change how later calls are classified and
-// prepared. If that takes over 100 ms, the calls that are ready to start give up their claims and
-// permits, so that other lanes need not wait. They queue again afterwards.
+// A permit is a place in one of the three limits. A call has settled when its outcome is known, and
+// is committed when all calls before it have been committed too. So bodies return in any order, but
+// their results are committed in the order of the calls.
 //
-// A [Gate] keeps the same order where other code starts the calls, such as an agent framework.
+// When a body returns, the lane first records its outcome and commits all results that are now due.
+// Only then does it start the next body, so a result can affect how later calls are classified and
+// prepared. If this work takes more than 100 ms, the calls that are ready to start release their
+// claims and permits, so that other lanes need not wait for them. They queue again afterwards.
+//
+// A [Gate] keeps calls in the same order when other code starts them, such as an agent framework.
 package exec

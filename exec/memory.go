@@ -10,7 +10,8 @@ import (
 	"github.com/keywave-go/keywave/plan"
 )
 
-// NewDomain returns a [Domain] for the lanes of one process. Its leases are never lost.
+// NewDomain returns a [Domain] that keeps calls apart within one process. It lives in memory, and
+// never loses the claims of a running call.
 func NewDomain() Domain { return new(memoryDomain) }
 
 type memoryDomain struct {

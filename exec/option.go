@@ -29,11 +29,12 @@ type options struct {
 	observe     func(Event)
 }
 
-// Limit sets how many bodies may run at the same time. Calls that wait for an approval or for claims do not count. With 1,
-// calls run one after another in their order, whatever [Admit] says.
+// Limit sets how many bodies may run at the same time. The default is [DefaultLimit]. A call that
+// waits for an approval or for its claims does not use up the limit. With a limit of 1, the calls
+// run one after another in their order, whatever [Admit] says.
 //
-// A body that makes calls counts as one. Its calls have the limit of their own lane. In a deadlock,
-// one more call can run in the place that it keeps: see [Group].
+// A body that makes nested calls is one body for this limit, and its nested calls have a limit of
+// their own. To resolve a deadlock, one more call can run in the place of such a body: see [Group].
 func Limit(n int) Option {
 	return func(o *options) error {
 		if n < 1 {
@@ -56,9 +57,12 @@ func Admit(admission func() plan.Admission) Option {
 	}
 }
 
-// GracePeriod sets how long a cancelled body is waited for. After that it is abandoned: its outcome is an
-// [*AbandonedError], and the lane starts no other call, because the body might interfere with it. Without a GracePeriod,
-// the lane waits until the body returns.
+// GracePeriod sets how long to wait for a body after it has been cancelled or has timed out. If the
+// body has not returned by then, it is abandoned: its outcome is an [*AbandonedError], and no
+// further call of the run starts, because the body might still interfere with it.
+//
+// Without a GracePeriod, the wait lasts until the body returns. No timeout or deadline then helps
+// against a body that ignores its context.
 func GracePeriod(d time.Duration) Option {
 	return func(o *options) error {
 		if d <= 0 {
@@ -69,14 +73,16 @@ func GracePeriod(d time.Duration) Option {
 	}
 }
 
-// In keeps the calls apart from conflicting calls of other lanes in the same [Domain].
+// In keeps the calls apart from the conflicting calls of all other runs, lanes and gates that use
+// the same [Domain].
 //
-// A lane that is made in the body of a call needs no In: it is in the Domain of that call, and its calls may only claim
-// what the call holds.
+// Nested calls need no In. They are in the domain of their outer call, and may claim only what that
+// call holds.
 //
-// With another domain, as for a sub-agent with resources of its own, the calls queue there and are
-// not kept apart from those in the first domain. Below a call that holds claims, only a gate with a
-// domain of [NewDomain] may do that. As with two locks, always nest two domains in the same order.
+// Nested calls can be given another domain, for example for a sub-agent with resources of its own.
+// They then queue in that domain, and are not kept apart from the calls in the first domain. If the
+// outer call holds claims, this is allowed only for a [Gate] with a domain from [NewDomain]. As
+// with two locks, always nest two domains in the same order.
 func In(d Domain) Option {
 	return func(o *options) error {
 		if d == nil {
@@ -87,10 +93,11 @@ func In(d Domain) Option {
 	}
 }
 
-// Shared bounds how many bodies run at the same time in all lanes that share the semaphore, and in
-// lanes that are made in their bodies. A call with [plan.Call.MakesCalls] takes no permit. Any other
-// body that makes a lane gives its permit back, so that the calls of that lane can have it. An
-// abandoned body does not count.
+// Shared limits how many bodies run at the same time in all runs and lanes that are given the
+// semaphore, including their nested calls. Each running body holds one permit of the semaphore.
+//
+// A call with [plan.Call.MakesCalls] takes no permit. Any other body that starts nested calls gives
+// its permit back, so that those calls can use it. An abandoned body gives its permit back too.
 func Shared(permits *semaphore.Weighted) Option {
 	return func(o *options) error {
 		if permits == nil {
@@ -101,29 +108,31 @@ func Shared(permits *semaphore.Weighted) Option {
 	}
 }
 
-// Group bounds how many calls of the named tools run at the same time, in all lanes and gates that
-// are given the semaphore, and in those that are made in their bodies:
+// Group limits how many calls of the named tools run at the same time. The limit applies across all
+// lanes and gates that are given the semaphore, including their nested calls:
 //
 //	searches := exec.Group(semaphore.NewWeighted(3), "web_search", "news_search")
 //
-// A call that waits for its group takes no place in the [Limit] from other calls, so they can keep
-// passing it while both the group and the limit are full.
+// Group has no effect on the calls of [Run], because they have no tool names. Use [Shared] to limit
+// those. The calls of package tool have names, and a [Job] of your own needs a method Tool()
+// string. A tool can be in only one group.
 //
-// A body that makes calls keeps its permit, so a group bounds sub-agents. Its calls in the same
-// group can borrow that permit, one at a time. It also keeps it while one of its calls waits for an
-// approval.
+// A call that waits for its group does not use up the [Limit]. So other calls can keep overtaking
+// it while both the group and the limit are full.
 //
-// The limit gives way only in a deadlock, such as one of two groups whose sub-agents all wait for
-// the other group. One waiting call then borrows the permit of a sub-agent. With a domain that is
-// not from [NewDomain], this can also happen while all the sub-agents wait for claims: such a domain
-// does not tell whom a call waits for.
+// A body that makes nested calls keeps its permit, even while one of them waits for an approval. A
+// group can therefore limit the number of sub-agents. If the nested calls are in the same group,
+// they can borrow that permit, one at a time.
 //
-// Do not lower the limit by taking permits while calls wait. They are expected back, so a deadlock
-// can be missed. And each inner call that has to wait looks through all holders of a full group, so
-// 1,000 sub-agents in a group of 200 cost seconds of processor time.
+// The limit is exceeded only to resolve a deadlock, for example when the sub-agents of two groups
+// all wait for the other group. One waiting call then borrows the permit of a sub-agent. With a
+// domain that is not from [NewDomain], this can also happen while all the sub-agents wait for
+// claims, because such a domain does not report whom a call is waiting for.
 //
-// A tool can be in one group. A [Job] names its tool with a method Tool() string, as the calls of
-// package tool do.
+// Do not lower the limit by acquiring permits yourself while calls are waiting. Group expects those
+// permits to come back, and so can miss a deadlock. Very large groups are slow: each nested call
+// that has to wait examines all holders of the group, so 1,000 sub-agents in a group of 200 cost
+// seconds of processor time.
 func Group(permits *semaphore.Weighted, tools ...string) Option {
 	return func(o *options) error {
 		if permits == nil || len(tools) == 0 || slices.Contains(tools, "") {
@@ -143,15 +152,19 @@ func Group(permits *semaphore.Weighted, tools ...string) Option {
 	}
 }
 
-// Patience sets how long a call at a [Gate] waits for an earlier one that has neither entered nor
-// been skipped, while no other call runs. The default is 10 seconds. After that, the calls that
-// conflict with the absent one get [ErrAbsent], until the next [Gate.Reserve] gives up its place.
-// If it comes after a conflicting call has passed it, it gets [ErrOvertaken].
-// A lane has no absent calls. With [Gate.ReserveContext], the wait is for the first absent call, and
-// does not begin again when a later one enters.
+// Patience sets how long a call at a [Gate] waits for an absent call. An absent call is an earlier
+// one that has reserved its place, but has neither entered nor been skipped. The time passes only
+// while no other call is running. The default is 10 seconds. Patience has no effect on a lane,
+// which has no absent calls.
 //
-// A call does not count as running while one that it has made waits at the same gate. The absent
-// call then keeps its place, and each later call waits the full time before it gets ErrAbsent.
+// When the time is up, the calls that conflict with the absent call fail with [ErrAbsent]. The next
+// [Gate.Reserve] drops the absent call from the order. If that call arrives after a conflicting
+// call has overtaken it, it fails with [ErrOvertaken]. With [Gate.ReserveContext], the time is
+// measured for the first absent call, and does not restart when a later call enters.
+//
+// A call is not considered running while one of its nested calls waits at the same gate. In that
+// case the absent call keeps its place, and each later call waits the full time before it fails
+// with ErrAbsent.
 func Patience(d time.Duration) Option {
 	return func(o *options) error {
 		if d <= 0 {

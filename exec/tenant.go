@@ -12,16 +12,17 @@ import (
 )
 
 // Tenant divides the domain of [In] among tenants that share no resources. Calls of different
-// tenants never conflict: equal keys are different resources, and an exclusive call runs alone
-// within its tenant only. [Group] and [Shared] still count the calls of all tenants. It works with
-// every [Domain], and nothing is kept for a tenant without calls.
+// tenants never conflict: the same key names a different resource for each tenant, and an exclusive
+// call runs alone only within its tenant. The limits of [Group] and [Shared] still apply to all
+// tenants together. Tenant works with every [Domain], and a tenant without calls uses no memory.
 //
-// The function returns the name of the tenant, and must be quick. A lane calls it once, and a gate
-// for each [Place.Enter]. After an error or an empty name, nothing runs.
+// The function returns the name of the tenant, and must be quick. A run or a lane calls it once,
+// and a gate calls it for each [Place.Enter]. If it returns an error or an empty name, no call
+// runs.
 //
-// Give the option to all lanes and gates that use the tenants' resources; calls that a body makes
-// inherit it within the domain. A call without a tenant is kept apart from theirs only if it
-// is exclusive.
+// Give this option to every run, lane and gate that uses the tenants' resources. Nested calls in
+// the same domain inherit it. A call without a tenant is kept apart from the tenants' calls only if
+// it is exclusive.
 func Tenant(name func(context.Context) (string, error)) Option {
 	return func(o *options) error {
 		if name == nil {

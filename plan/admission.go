@@ -79,7 +79,8 @@ func (r Reason) String() string {
 	return "order"
 }
 
-// Waves returns the calls that a starts together if all calls take equally long. The Admission must be new.
+// Waves returns the indexes of the calls, grouped as the Admission a would start them if all calls
+// took equally long. The Admission must not have been used before.
 func Waves(a Admission, calls ...Call) [][]int {
 	a.Submit(calls...)
 	var waves [][]int

@@ -41,26 +41,30 @@ func (c Claim) String() string {
 	return c.Access.String() + " " + key
 }
 
-// A Call is the classification of a tool call: whether it may overlap others, and the resources that it uses.
+// A Call describes a tool call for planning: whether it may overlap other calls, and which
+// resources it uses. Most code makes one with [Reads], [Writes] or [Free].
 //
-// The zero Call is exclusive: it runs alone. So is a call with an empty key among its claims.
+// The zero Call is exclusive, which means that it runs alone. A call is also exclusive if one of
+// its claims has an empty key.
 type Call struct {
 	ConcurrencySafe bool    // the call may overlap calls that it does not conflict with
-	Claims          []Claim // the resources that a safe call uses; planning ignores those of others
+	Claims          []Claim // the resources that the call uses; ignored unless it is ConcurrencySafe
 
-	// MakesCalls says that the body only makes other calls, which have claims of their own. Planning ignores it. In a
-	// domain of package exec such a call takes no claims itself.
+	// MakesCalls says that the call does nothing but make nested calls, which have claims of their
+	// own. A sub-agent is an example. Planning ignores this field. In a domain of package exec,
+	// such a call holds no claims itself.
 	MakesCalls bool
 }
 
-// Free returns a safe call without claims: it overlaps everything except exclusive calls.
+// Free returns a call that has no claims, and so may overlap any call that is not exclusive.
 func Free() Call { return Call{ConcurrencySafe: true} }
 
-// Reads returns a safe call that reads the keys. Without a key it returns an exclusive call.
-// It does not include the keys below them, and knows no wildcards: see [ReadsTree].
+// Reads returns a call that reads the given keys. It does not claim the keys below them, and there
+// are no wildcards: use [ReadsTree] for that. Without any key, it returns an exclusive call.
 func Reads(keys ...string) Call { return claiming(Claim{Access: Read}, keys) }
 
-// Writes returns a safe call that writes the keys. Without a key it returns an exclusive call.
+// Writes returns a call that writes the given keys, and may also read them. Without any key, it
+// returns an exclusive call.
 func Writes(keys ...string) Call { return claiming(Claim{Access: Write}, keys) }
 
 // ReadsTree is [Reads] for the keys and all keys below them. A call that lists all tickets has
@@ -78,8 +82,9 @@ func claiming(claim Claim, keys []string) Call {
 	return c
 }
 
-// Join returns a call with the claims of all the calls: a copy is Join(Reads(from), Writes(to)).
-// It is exclusive if one of them is, or if there is none. It only makes calls if all of them do.
+// Join returns a call that has the claims of all the given calls. For example, a copy is
+// Join(Reads(from), Writes(to)). The result is exclusive if any of the calls is, or if none is
+// given. It has MakesCalls set only if all of them have.
 func Join(calls ...Call) Call {
 	joined := Call{ConcurrencySafe: len(calls) > 0, MakesCalls: len(calls) > 0}
 	for _, c := range calls {

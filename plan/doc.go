@@ -1,37 +1,43 @@
 // Package plan decides which tool calls may run at the same time.
 //
-// Describe each call by the resources that it reads or writes. Their keys are names of your choice.
-// [Waves] then returns the calls that can run together:
+// Describe each call by the resources that it reads or writes. You name each resource with a key of
+// your choice. [Waves] then groups the calls into waves, which are sets of calls that can run
+// together:
 //
 //	calls := []plan.Call{plan.Writes("orders/1"), plan.Reads("orders/1"), plan.Writes("orders/2")}
 //	plan.Waves(plan.NewWaves(), calls...) // [[0 2] [1]]
 //
-// This package only plans. To run a model's calls, use package tool; for functions of your own,
-// use package exec.
+// This package only plans, and runs nothing. Use package tool to run the calls of a model, or
+// package exec to run functions of your own.
 //
 // # Describing a call
 //
-//	plan.Reads("orders/1")     may overlap other reads of this order
-//	plan.Writes("orders/1")    overlaps no other call that uses this order
-//	plan.ReadsTree("orders")   reads orders and every key below it
-//	plan.Join(a, b)            uses what a and b use
-//	plan.Free()                uses nothing that other calls use
-//	plan.Call{}                is exclusive: it runs alone
+// A [Call] holds claims, each of which says that the call reads or writes a key:
 //
-// Two calls conflict if one of them is exclusive, or if both use one key and at least one writes
-// it. Conflicting calls run in the model's order and never overlap. So if each call declares all
-// that it uses, the results are those of running the calls one by one.
+//	plan.Reads("orders/1")     may overlap other calls that only read this key
+//	plan.Writes("orders/1")    overlaps no other call that uses this key
+//	plan.ReadsTree("orders")   reads "orders" and every key below it, such as "orders/1"
+//	plan.Join(a, b)            has the claims of both a and b
+//	plan.Free()                uses nothing that other calls use
+//	plan.Call{}                is exclusive, which means that it runs alone
+//
+// Two calls conflict if one of them is exclusive, or if they use the same key and at least one of
+// them writes it. Conflicting calls never overlap, and they run in the order in which the model
+// wrote them. So if each call declares everything that it uses, the results are the same as if the
+// calls had run one by one.
 //
 // # Choosing when calls start
 //
-// An [Admission] decides which call may start next:
+// An [Admission] is a scheduler: it decides which call may start next. There are five:
 //
-//   - [NewWaves], the default, runs one wave of calls after another.
-//   - [NewKeyed] starts each call as soon as the calls that it conflicts with have returned. It is
-//     faster if the calls differ much in how long they take.
-//   - [NewRolling] is the classic rolling pool, for comparison: every call that writes runs alone.
-//   - [NewFirstFit] makes greedy first-fit waves. It keeps conflicting calls apart, but not in order.
+//   - [NewWaves], the default, runs one wave after another.
+//   - [NewKeyed] starts each call as soon as the earlier calls that it conflicts with have returned.
+//     It is faster than waves if some calls take much longer than others.
+//   - [NewRolling] is the classic rolling pool, in which every call that writes runs alone. It is
+//     here for comparison.
+//   - [NewFirstFit] makes plain greedy first-fit waves. It keeps conflicting calls apart, but it is
+//     the only one that can change their order.
 //   - [NewSerial] runs one call after another.
 //
-// Package plantest tests an Admission of your own.
+// If you write an Admission of your own, package plantest can test it.
 package plan

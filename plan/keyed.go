@@ -2,11 +2,11 @@ package plan
 
 import "slices"
 
-// NewKeyed returns an Admission that starts a call as soon as all earlier calls that it conflicts with have settled.
-// Use it if calls of one message differ much in how long they take.
+// NewKeyed returns an Admission that starts each call as soon as all earlier calls that it
+// conflicts with have returned. Use it if some calls of a message take much longer than others.
 //
-// It can be slower than the rolling pool only if more calls are ready than the limit allows: a
-// later call that has started early can then hold the place that a long one needs.
+// It can be slower than the rolling pool only if more calls are ready than the limit allows to run.
+// A later call that has started early can then keep an earlier, longer call waiting.
 func NewKeyed() Admission { return new(keyed) }
 
 type keyed struct {

@@ -2,12 +2,15 @@ package plan
 
 import "slices"
 
-// NewWaves returns an Admission that runs ordered waves. A call is in the first wave after all earlier calls that it
-// conflicts with, and a wave starts when all running calls of the wave before it have settled. Use it by default: which calls
-// overlap depends only on their order and their claims, not on how long they take.
+// NewWaves returns the default Admission, which runs the calls in ordered waves. Each call joins
+// the first wave after all earlier calls that it conflicts with. A wave starts when all running
+// calls of the previous wave have returned. Which calls overlap therefore depends only on their
+// order and their claims, and not on how long they take.
 //
-// The price is that a wave lasts as long as its slowest call. After a short write of a, a long read
-// of a waits for a long read of b, which even the rolling pool overlaps. [NewKeyed] does not wait.
+// The price is that a wave lasts as long as its slowest call. Suppose that a quick write of a is
+// followed by a slow read of a and a slow read of b. The read of a is in the second wave, so it
+// waits for the read of b, although even the rolling pool would overlap the two. [NewKeyed] avoids
+// that wait.
 func NewWaves() Admission { return new(waves) }
 
 type waves struct {

@@ -10,12 +10,12 @@ import (
 	"github.com/keywave-go/keywave/tool/internal/clip"
 )
 
-// A Budget bounds how many bytes of results the model reads. Longer results are cut in their middle and say so. Zero means
-// no bound. At least 512 bytes of each result are kept, even if a bound is smaller.
-// A tool can shorten its results itself, see [Spec.Shorten].
+// A Budget limits how many bytes of results the model reads. If a result is too long, its middle is
+// replaced by a notice. A limit of zero means no limit. At least 512 bytes of each result are kept,
+// even if a limit is smaller. A tool can also shorten its results itself: see [Spec.Shorten].
 type Budget struct {
-	Result  int // of one result
-	Message int // of all results of a message; earlier results take what they need first
+	Result  int // the limit for one result
+	Message int // the limit for all results of a message; earlier results take their share first
 
 	// Small raises the 512 bytes that are kept of each result. So a result up to this size stays
 	// whole, however large the results before it are.

@@ -18,7 +18,7 @@ import (
 
 // A Call is a tool call of a model.
 type Call struct {
-	ID        string `json:"id,omitempty"` // need not be unique
+	ID        string `json:"id,omitempty"` // the provider's ID; it can be empty or repeated
 	Name      string `json:"name"`
 	Arguments string `json:"arguments"` // a JSON object, as the model wrote it; empty means {}
 

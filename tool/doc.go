@@ -1,7 +1,7 @@
-// Package tool runs the tool calls of a model: concurrently where that is safe, with one result for
-// each call, in the model's order.
+// Package tool runs the tool calls of a model. It runs them concurrently where that is safe, and
+// returns one result for each call, in the order in which the model wrote them.
 //
-// Define each tool, and say in Classify what a call reads or writes:
+// Define each tool with a [Spec], and say in Classify what a call of it reads or writes:
 //
 //	cancel, err := tool.New(tool.Spec[Order, string]{
 //		Name:        "cancel_order",
@@ -12,43 +12,49 @@
 //	})
 //	tools, err := tool.NewSet(cancel)
 //
-// Offer the model tools.List(), and run the calls in its response:
+// Offer tools.List() to the model, and run the calls in its response:
 //
 //	calls, err := tool.ParseCalls(response)
 //	results, err := tool.Run(ctx, tools, calls)
 //
-// A call that fails has an error as its result, and the others go on. A tool without Classify runs
-// alone in its message. To keep the calls of concurrent messages apart too, pass [exec.In].
+// If a call fails, its result describes the error, and the other calls still run. A tool without
+// Classify overlaps no other call of its message. To keep the calls of different messages apart
+// too, pass the option [exec.In].
 //
-// If the claims need a query, use [Spec.ClassifyContext]. Package tooltest finds wrong declarations.
+// If finding the claims takes a query, use [Spec.ClassifyContext]. Package tooltest finds wrong
+// declarations. Package harness has the whole loop around the model.
 //
 // # Policies, approvals and middleware
 //
-// A [Pipeline] holds the functions that a host puts around each call, in this order:
+// A [Pipeline] holds the functions that a host puts around each call. They run in this order:
 //
 //	Policy      decides whether the call may run
-//	Approve     asks a person, if the policy wants it
-//	            … the call waits for its claims and a permit, and the policy decides again …
+//	Approve     asks a person, if the policy wants an approval
+//	            … the call waits for its claims and limits, and the policy decides again …
 //	Middleware  runs around the body (the tool's Run), for example for retries or traces
 //	            … the body returns, and the call has settled …
-//	Review      sees the result, in the model's order
+//	Review      can change or withhold the result, in the model's order
 //	Budget      shortens what the model reads, in the model's order
-//	            … the result is committed …
-//	Observe     is called at every stage, for example to write a log
+//	            … the result is committed, which makes it final …
 //
-// If several people share a Pipeline, set [Pipeline.Session], or one person's "always" counts for
-// all. An approval can also come hours later, in another process: see [ErrPending].
-// So can the result of a tool that runs elsewhere, such as in a browser: see [Spec.External].
+// A further function, Observe, is called at every stage, for example to write a log.
 //
-// # In a body
+// If several people share a Pipeline, set [Pipeline.Session]. Otherwise, when one person allows a
+// tool "always", that answer applies to all of them.
 //
-// A body that takes long can report its progress with [Report]. It can also make calls itself:
-// [Run] with the context of the body sends them through the same pipeline.
+// An approval can come hours later, and to another process: see [ErrPending]. So can the result of
+// a tool that runs elsewhere, such as in a browser: see [Spec.External].
+//
+// # Inside a tool
+//
+// A body that takes a long time can report its progress with [Report]. A body can also make nested
+// calls by passing its context to [Run], which sends them through the same pipeline.
 //
 // # Limits
 //
-// [ParseCalls] reads responses of up to 64 MiB with up to 100,000 calls. The arguments of a call
-// can have 32 MiB, and a million names and values. A call with more is refused as invalid.
+// [ParseCalls] reads responses of up to 64 MiB with up to 100,000 calls. The arguments of one call
+// can have up to 32 MiB, and up to a million names and values. A larger call is refused as invalid.
 //
-// Tests can use testing/synctest, because all timeouts come from packages time and context.
+// Your tests can use testing/synctest, because all timeouts come from the packages time and
+// context.
 package tool

@@ -16,21 +16,28 @@ import (
 	"github.com/keywave-go/keywave/tool/internal/starts"
 )
 
-// Run runs the calls of a message and returns one result for each of them, in their order. When ctx is done, Run returns
-// the results so far and the cause; calls that have not run say so. Any other error comes from an invalid option, without
-// results, from Observe, or from a body that was abandoned ([exec.GracePeriod]).
+// Run runs the calls of one message, and returns one result for each call, in the order of the
+// calls. A call that fails is not an error of Run: its result describes the failure. Identical
+// calls all run, as they would one by one. The example for repeated calls at [Pipeline] shows how
+// to prevent that.
 //
-// The options are those of package exec. [exec.Limit] says how many calls run at the same time. With
-// exec.Admit([plan.NewKeyed]), a call does not wait for others that it does not conflict with. Calls of several messages at once
-// need [exec.In] with a common domain, to be kept apart.
+// If ctx is cancelled, Run returns the cause of ctx, but still returns one result for every call.
+// Give all these results to the model, because some calls may have done their work. The results of
+// the others say that they did not run or were interrupted. The same holds if Observe fails, or if
+// a body is abandoned (see [exec.GracePeriod]). Only an invalid option makes Run return no results.
+//
+// The options are those of package exec. [exec.Limit] sets how many calls run at the same time.
+// With exec.Admit([plan.NewKeyed]), a call waits only for the calls that it conflicts with. To keep
+// the calls of concurrent messages apart, pass [exec.In] with the same domain to each Run.
 func Run(ctx context.Context, t Tools, calls []Call, opts ...exec.Option) ([]Result, error) {
 	return new(Pipeline).Run(ctx, t, calls, opts...)
 }
 
-// Run is the function [Run] with the functions of the pipeline around each call. If a question was
-// postponed, the error is [ErrPending].
+// Run is like the function [Run], but puts the functions of the pipeline around each call. If
+// Approve has postponed a question, the error is [ErrPending].
 //
-// In the body of a call, a Pipeline with any setting replaces that of the call, including its Policy.
+// If you call Run in the body of another call, and p has any field set, p replaces the pipeline of
+// the outer call. The outer Policy then does not see the nested calls.
 func (p *Pipeline) Run(ctx context.Context, t Tools, calls []Call, opts ...exec.Option) ([]Result, error) {
 	l, err := p.Open(ctx, t, opts...)
 	if err != nil {

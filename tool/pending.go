@@ -10,19 +10,23 @@ import (
 	"github.com/keywave-go/keywave/plan"
 )
 
-// ErrPending says that an answer comes later, possibly to another process. [Pipeline.Approve]
-// returns it to postpone a question. That call and the later calls that must follow it get the code
-// [Pending], and the others finish. [Pipeline.Run] then returns all results and ErrPending, and
-// holds nothing. Store the calls and the results, only then show the questions, and go on with
-// [Pipeline.Resume], or leave all that to package harness/service. Unrelated calls pass a pending
-// one under every [AskWhen] and limit. With [Pipeline.SkipDependents], those that need an approval
-// can still have to wait, because questions then keep the model's order.
+// ErrPending says that an answer will come later, possibly to another process. [Pipeline.Approve]
+// returns it to postpone a question. The call, and the later calls that must wait for it, get the
+// code [Pending]. All other calls finish. [Pipeline.Run] then returns all results together with
+// ErrPending, and holds no claims any more.
 //
-// A call that a body makes, such as that of a program, cannot be postponed, because the body cannot
-// be stored. It ends with [ApprovalUnavailable]. A body that runs a message with a Pipeline of its
-// own, as a sub-agent does, gets ErrPending like any host; the outer call does not become pending.
-// If such a question is open when the body returns, the later calls that conflict with the outer
-// call are [NotRun].
+// Store the calls and their results before you show the questions to anyone. When an answer comes,
+// continue with [Pipeline.Resume]. The packages harness and harness/service do all this for you.
+//
+// Unrelated calls overtake a pending call, whatever the [AskWhen] and the limit. With
+// [Pipeline.SkipDependents], a call that needs an approval may still have to wait, because
+// questions then keep the model's order.
+//
+// A nested call, such as that of a program, cannot be postponed, because a running body cannot be
+// stored. It ends with [ApprovalUnavailable]. If a body runs a message with a Pipeline of its own,
+// as a sub-agent does, it gets ErrPending like any host, but its own call does not become pending.
+// If such a question is still open when the body returns, the later calls that conflict with the
+// outer call are [NotRun].
 var ErrPending = errors.New("a call waits for an approval")
 
 // A PendingCall describes a call with the code [Pending].

@@ -11,50 +11,60 @@ import (
 	"github.com/keywave-go/keywave/plan"
 )
 
-// A Pipeline is what a host puts around calls. The zero Pipeline adds nothing, and all functions are optional. None of them can
-// make other calls fail: a policy that panics denies, a review that panics withholds the result.
+// A Pipeline holds the functions that a host puts around each call. All fields are optional, and
+// the zero Pipeline adds nothing. A panic in one of the functions does not make other calls fail:
+// if Policy panics, its call is denied, and if Review panics, the result is withheld.
 //
-// All functions must be safe for concurrent use, except Approve if there is only one session. For the calls of one
-// message, Policy and Review are called one at a time too, but the calls that bodies make go through them meanwhile. The fields
-// must not be changed after the first call, and a Pipeline must not be copied.
+// All functions must be safe for concurrent use, except Approve if there is only one session.
+// Policy and Review are called one at a time for the calls of a message, but nested calls can reach
+// them concurrently. Do not change the fields after the first call, and do not copy a Pipeline.
+//
+// Review and Observe get a context that is never cancelled, because every result must be checked
+// and recorded even after a cancel. The deadline of a request therefore does not stop them. If they
+// can block, give them timeouts of their own.
 type Pipeline struct {
-	// Policy decides whether a call may run. It is called right before the call starts, and again if the call has waited
-	// since. With [AskFirst], it is also called when the message comes.
+	// Policy decides whether a call may run. It can be asked several times about one call: right
+	// before the call starts, and again if the call has had to wait since then. With [AskFirst], it
+	// is also asked when the message arrives.
 	Policy func(ctx context.Context, c *Invocation) (Verdict, error)
 
-	// Approve asks a person about a call, if the Policy returns [Ask]. It returns when there is an answer or ctx is done.
-	// The questions of a session are asked one at a time. To answer later, return [ErrPending].
+	// Approve asks a person about a call for which the Policy has returned [Ask]. It should return
+	// when there is an answer, or when ctx is done. To answer later, return [ErrPending]. The
+	// questions of one session are asked one at a time.
 	//
-	// It also gets the calls of tools that are [Spec.External]. These wait for no other question,
-	// so Approve must then be safe for concurrent use.
+	// Approve also gets the calls of tools that are [Spec.External]. Those do not wait for other
+	// questions, so with such tools Approve must be safe for concurrent use.
 	Approve func(ctx context.Context, q Question) (Answer, error)
 
-	// Session returns the session of a message. Set it if several people share the Pipeline.
-	// Otherwise the Pipeline is one session: a question waits for those before it, and an answer for
-	// the whole session counts for everybody in its [exec.Tenant]. If it returns nil, the message is a
-	// session by itself.
+	// Session returns the session to which a message belongs. Set it if several people share the
+	// Pipeline. Without it, the whole Pipeline is one session: each question waits for all earlier
+	// questions, and one person's "always" applies to everybody in the same [exec.Tenant]. If
+	// Session returns nil, the message forms a session by itself.
 	Session func(ctx context.Context) *Session
 
 	// AskWhen says when questions are asked.
 	AskWhen AskWhen
 
-	// SkipDependents keeps calls from building on a change that did not happen. If a call that was
-	// to change something fails or is refused, the later calls of its message that conflict with
-	// it and change something do not run, nor do the changes that conflict with these. Their
-	// results have the code [NotRun] and name the failed call. Reads and unrelated calls go on.
+	// SkipDependents keeps calls from building on a change that did not happen. If a call that
+	// would change something fails or is refused, later calls of its message are skipped if they
+	// conflict with it and would change something too. Changes that conflict with a skipped call
+	// are skipped in turn. Their results have the code [NotRun], and name the call that failed.
+	// Reads and unrelated calls still run.
 	//
-	// A call changes something if it has a write claim, makes calls, or is exclusive, as are calls
-	// with invalid arguments; but never if its tool is [Spec.ReadOnly]. It has failed if its result
-	// is an error before the Review. In a program, a failure affects only the calls that were made
-	// before the program got the error, so a program can handle it and go on.
+	// A call is taken to change something if it has a write claim, has MakesCalls, or is exclusive,
+	// unless its tool is [Spec.ReadOnly]. A call with invalid arguments is exclusive. A call has
+	// failed if its result is an error before the Review. In a program, a failure affects only the
+	// calls that were made before the program received the error, so the program can handle the
+	// error and continue.
 	//
-	// Questions come in the model's order. After a rejection, a later change of the message or
-	// program is asked about even if an earlier [Answer.Session] has allowed it. Such a change
-	// therefore waits until it is decided for all calls before it whether they may run. [AskFirst]
-	// acts as [AskEach] while that is open for an earlier message of the same [Lane].
+	// With SkipDependents, questions are asked in the model's order. After a rejection, the person
+	// is asked about each later change of the message or program, even if an earlier
+	// [Answer.Session] has allowed it. Such a change therefore waits until all earlier calls have
+	// been allowed or refused. While an earlier message of the same [Lane] has an undecided call,
+	// questions are asked as with [AskEach], even if you have chosen [AskFirst].
 	//
-	// All this needs the model's order. With [plan.NewFirstFit], or between sub-agents that
-	// overlap, a change can run before an earlier one has failed.
+	// All this depends on the model's order. With [plan.NewFirstFit], or between sub-agents that
+	// overlap, a change can run before an earlier change has failed.
 	SkipDependents bool
 
 	// RepairArguments corrects values that the schema of a tool refuses, if they have only one
@@ -70,16 +80,19 @@ type Pipeline struct {
 	// Middleware runs around each body, the first one outermost.
 	Middleware []Middleware
 
-	// Review returns the result that the model gets in place of r. It sees every result of a body or of Middleware, in the
-	// model's order, but not what keywave says about a call that has not run or was abandoned. An error withholds the result. If
-	// it changes the Content and keeps the Value, programs get the Content.
+	// Review returns the result that the model gets instead of r. It sees every result of a body or
+	// of Middleware, in the model's order. It does not see the results that keywave itself writes
+	// for calls that did not run or were abandoned. If Review returns an error, the result is
+	// withheld. If it changes the Content but not the Value, programs get the new Content instead
+	// of the Value.
 	Review func(ctx context.Context, c *Invocation, r Result) (Result, error)
 
 	// Budget shortens results.
 	Budget Budget
 
-	// Observe is called at every stage of every call, also of the calls that a body makes. The call goes on when it returns. An
-	// error stops all calls of the message, for example because a log cannot be written.
+	// Observe is called at every stage of every call, including nested calls. The call waits until
+	// Observe returns. An error stops all calls of the message, which is useful if a log cannot be
+	// written.
 	Observe func(ctx context.Context, e Event) error
 
 	once    sync.Once
@@ -231,7 +244,7 @@ type Event struct {
 type Stage string
 
 const (
-	Waiting    Stage = "waiting"    // for another call or an approval; calls also wait for a permit, before it and after it
+	Waiting    Stage = "waiting"    // the call waits for another call, an approval or a permit
 	Asked      Stage = "asked"      // a person, or an external call is about to be handed out
 	Answered   Stage = "answered"   // the question
 	Started    Stage = "started"    // the body is about to run

@@ -31,8 +31,9 @@ type Result struct {
 // Text returns a result with one text.
 func Text(s string) Result { return Result{Content: []Block{{Text: s}}} }
 
-// Text returns the text of all blocks, for providers that take text only. That of a failed call is
-// never blank. That of a success can be, and Anthropic refuses a blank text: send "(no output)" then.
+// Text returns the text of all blocks of the result, for providers that accept only text. The text
+// of a failed call is never blank, but that of a successful call can be. Anthropic refuses a blank
+// text, so send "(no output)" in that case.
 func (r Result) Text() string {
 	texts := make([]string, len(r.Content))
 	for i, b := range r.Content {

@@ -22,79 +22,98 @@ import (
 
 // A Spec declares a tool. Pass it to [New].
 //
-// In is a struct, a pointer to one, or a map with string keys. Its fields are described by tags:
+// In is the type of the arguments, from which New derives the schema that the model sees. It is a
+// struct, a pointer to a struct, or a map with string keys. Tags describe its fields:
 //
 //	Path  string `json:"path" jsonschema:"the file to read, relative to the root"`
 //	Limit int    `json:"limit,omitempty" jsonschema:"how many lines to read at most"`
 //
-// The tags jsonschema_description and description are read too, and so are these settings of
+// New also reads the tags jsonschema_description and description, and these settings of
 // invopop/jsonschema:
 //
 //	Meal string `json:"meal,omitempty" jsonschema:"required,description=What is served,enum=none,enum=tea"`
 //	Days int    `json:"days,omitempty" jsonschema:"default=1,minimum=1,maximum=30"`
 //
-// A default is only shown: Run gets the zero value. Another setting is an error of [New]. With
-// Parameters, these tags are not read.
+// A default is only shown to the model: if the argument is missing, Run gets the zero value. Any
+// other setting is an error of New. If you set Parameters, these tags are not read.
 //
-// Fields follow the rules of [encoding/json], and those without omitempty or omitzero are required.
-// Null is accepted for a pointer, and wherever that package writes it. The schema shows null only
-// for a required pointer, because some providers refuse lists of types. A type that contains itself
-// is shown with "$ref". A field that JSON cannot fill, such as a channel or an interface with
-// methods, is an error of [New].
-//
-// OpenAI's strict mode makes every field required, so the model must invent a value for an optional
-// pointer. Its Responses API uses that mode by default: send "strict": false, or drop omitempty.
-//
-// With [json.RawMessage] as In, the tool gets the arguments as they are, and must state its
+// Fields follow the rules of [encoding/json]. A field is required unless it has omitempty or
+// omitzero. Structs that were written for mcp-golang, or for invopop's RequiredFromJSONSchemaTags,
+// assume the opposite. Add omitempty to each of their optional fields, even if you also set
 // Parameters.
 //
-// Out is what the model gets: text if it is a string, and otherwise JSON. With [Result] as Out, the tool makes its result
-// itself. If that has a Code, it is an error, and the code is removed: codes are for hosts.
+// Pointers, slices, maps and other types that encoding/json can write as null also accept null. The
+// schema mentions null only for a required pointer, because some providers refuse lists of types. A
+// type that contains itself is shown with "$ref". A field that JSON cannot fill, such as a channel
+// or an interface with methods, is an error of New.
+//
+// OpenAI's strict mode makes every field required, so the model must invent a value for an optional
+// pointer. The Responses API uses that mode by default. Send "strict": false, or drop omitempty.
+//
+// If In is [json.RawMessage], the tool gets the arguments unchanged, and must set Parameters.
+//
+// Out is the type of the result. The model gets a string as text, and any other value as JSON. If
+// Out is [Result], the tool builds its result itself. If it sets the result's Code, the result
+// becomes an error and the code is removed, because codes are reserved for hosts.
 type Spec[In, Out any] struct {
 	Name        string // letters, digits, _ and -, at most 64
 	Description string
 
-	// Parameters is a JSON Schema in place of the one that follows from In. Arguments must satisfy both.
+	// Parameters is a JSON Schema that the model sees instead of the schema derived from In. The
+	// arguments must satisfy both schemas.
 	Parameters json.RawMessage
 
-	// Unchecked shows Parameters to the model without checking arguments against it. It is for tools of other servers, which
-	// check their arguments themselves.
+	// Unchecked turns off the check of arguments against Parameters. Use it for the tools of other
+	// servers, which check their arguments themselves.
 	Unchecked bool
 
-	// Classify says how a call may overlap others. Without it, or if it returns an error, the call runs alone. It is called
-	// more than once for a call, must be quick, and must not change the arguments. If In is a pointer, it can keep in a field
-	// without JSON what Run needs too, such as where a path leads: Run is called after the last Classify, with the same in.
+	// Classify returns the claims of a call, which decide whether it may overlap other calls.
+	// Without Classify, every call runs alone.
 	//
-	// Keys are compared byte for byte: each resource must have one spelling. Package tool/keys makes such keys of paths and URLs.
+	// An error from Classify does not refuse the call. The call still runs, but alone. So Classify
+	// is not access control, and Run must check the arguments too.
 	//
-	// A classification can depend on what earlier calls change, such as a link. It must then claim
-	// what it has looked at. If a call that is not exclusive can redirect the look-up, claim every
-	// possible target. A call that can redirect others to anywhere, such as one that makes or moves
-	// a link, must be exclusive. Package tool/tooltest finds such mistakes.
+	// Classify is called more than once for each call. It must be quick, and must not change the
+	// arguments. If In is a pointer, Classify can leave a value for Run, such as the target of a
+	// path, in a field that JSON ignores: Run gets the same pointer as the last Classify.
+	//
+	// Keys are compared byte for byte, so each resource must have a single spelling. Package
+	// tool/keys makes such keys from paths and URLs.
+	//
+	// If the claims depend on something that an earlier call can change, such as a link, follow two
+	// rules. First, claim everything that you read to find the claims. Second, if a call that is
+	// not exclusive can change the answer, claim every possible answer. A call that can redirect
+	// other calls to anywhere, such as one that creates or moves a link, must be exclusive. Package
+	// tool/tooltest finds such mistakes.
 	Classify func(in In) (plan.Call, error)
 
-	// ClassifyContext is used in place of Classify if the claims depend on the context, or need a
-	// look-up such as a query for the customer of an order. It may be slow, and must return when ctx
-	// is done. The same rules hold: claim what you have looked at, here the order. It is called
+	// ClassifyContext replaces Classify if the claims depend on the context, or need a look-up such
+	// as a query for the customer of an order. It may be slow, but must return when ctx is done.
+	// The two rules of Classify apply to it too. It is called
 	//
-	//   - when the message comes, for several calls at the same time;
-	//   - again if a call of the message has since written something that this one claims, or an
-	//     earlier one with MakesCalls has returned;
-	//   - in a domain, once more when the call holds its claims, because another session may have
-	//     changed the answer. If it then needs other claims, the call is [Denied] and can be made again.
+	//   - when the message arrives, concurrently for several calls;
+	//   - again if another call of the message has since written something that this call claims,
+	//     or if an earlier call with MakesCalls has returned;
+	//   - in a domain, once more when the call holds its claims, because another conversation may
+	//     have changed the answer. If the call then needs other claims, it is [Denied], and the
+	//     model can make it again.
 	//
-	// Only that last look-up can delay other sessions, and only their conflicting calls. RunTimeout
-	// does not bound it, so give the query a timeout of its own. After an error, the call waits for
-	// all earlier calls, which may create what it looks for. If none of them writes or makes calls,
-	// or if the next look-up fails too, the call is [NotRun] and the model reads the error.
+	// Only that last look-up can delay other conversations, and it delays only their conflicting
+	// calls. RunTimeout does not apply to look-ups, so give your query a timeout of its own.
+	//
+	// If a look-up returns an error, the call waits for all earlier calls, because one of them may
+	// create the missing record. It then tries again. If the second look-up fails too, or if no
+	// earlier call writes or has MakesCalls, the call is [NotRun] and the model reads the error.
 	ClassifyContext func(ctx context.Context, in In) (plan.Call, error)
 
-	// ReadOnly says that no call changes anything. It matters only to [Pipeline.SkipDependents],
-	// which otherwise takes a call for a change if it cannot be classified.
+	// ReadOnly says that no call of the tool changes anything. It matters only to
+	// [Pipeline.SkipDependents], which otherwise assumes that a call makes a change if it cannot be
+	// classified.
 	ReadOnly bool
 
-	// Run is the body. It must return soon after ctx is done. An error is the result of the call,
-	// and stops no other call, except with [Pipeline.SkipDependents].
+	// Run does the work of a call, and is also called its body. It must return soon after ctx is
+	// done. If it returns an error, that error becomes the result of the call. Other calls still
+	// run, unless [Pipeline.SkipDependents] is set.
 	Run func(ctx context.Context, in In) (Out, error)
 
 	// Render returns what the model reads in place of the JSON of out. Programs still get the JSON.
@@ -112,55 +131,70 @@ type Spec[In, Out any] struct {
 	// command that was killed. It matters only to [Pipeline.SkipDependents]: the result stays as it is.
 	Failed func(out Out) bool
 
-	// RunTimeout bounds how long the body runs, with its middleware. Prefer it to Timeout: waits do
-	// not count, so a call that succeeds alone also succeeds beside others.
+	// RunTimeout limits how long the body and its middleware may run. Prefer it to Timeout. It does
+	// not include time spent waiting, so a call that succeeds alone also succeeds beside others.
 	RunTimeout time.Duration
 
-	// Timeout bounds the time from the message until the call has returned. All waits count: for an
-	// approval, for other sessions, and for the wave before the call, which can have later calls.
+	// Timeout limits the time from the arrival of the message until the call returns. That includes
+	// all waiting: for an approval, for other conversations, and for the previous wave, which can
+	// even hold calls that the model wrote later.
 	Timeout time.Duration
 
-	// External says that the work is done elsewhere: in a browser, by the user, or by a job that ends
-	// with a webhook. Such a tool has no Run. Each call is handed out to [Pipeline.Approve], as a
-	// [Question] with External, and its [Answer] has the Result. That can come later: see [ErrPending].
+	// External says that the work is done elsewhere, such as in a browser or by the user. Such a
+	// tool has no Run. Each call is passed to [Pipeline.Approve] as a [Question] with External set,
+	// and the [Answer] carries the Result. The answer can come later: see [ErrPending].
 	//
 	// A call is handed out when the earlier calls that it conflicts with have settled, and after
-	// the approval if the policy wants one. Later conflicting calls wait for its result, and others
-	// go on as they do beside an approval. It holds no claims and no permit while it is out, so
-	// other conversations can use the same keys meanwhile. It has no body, so [Pipeline.Middleware]
-	// does not see it: use the Policy and the Review. A result is kept even if the tool was removed
-	// meanwhile, and the Review then gets an Invocation without a Tool.
+	// its approval if the policy wants one. Later conflicting calls wait for its result. Other
+	// calls continue, as they do while a call waits for an approval.
 	//
-	// Later calls repeat their look-ups after the work, one after another unless the message was
-	// paused meanwhile.
+	// While the call waits for its result, it holds no claims, so other conversations can use the
+	// same keys. No limit applies to it. It has no body, so [Pipeline.Middleware] does not see it:
+	// use the Policy and the Review instead. Its result is kept even if the tool has been removed
+	// in the meantime, and the Review then gets an Invocation without a Tool.
 	//
-	// If the message ends first, or Approve fails, the model reads that the call may have had an
-	// effect. That also happens if Approve postpones a call that a body has made. Without an
-	// Approve, the call is [NotRun]. The timeouts bound a wait in Approve, but a postponed question
-	// does not expire.
+	// Later calls repeat their look-ups when the result has come. They do so one after another,
+	// unless the message was paused in between.
+	//
+	// If the message ends before the result has come, or if Approve fails, the model reads that the
+	// call may have had an effect. The same happens if Approve postpones a nested call. Without an
+	// Approve function, the call is [NotRun]. The timeouts limit how long Approve may wait, but a
+	// postponed question never expires.
 	External bool
 
 	// EndsTurn says that the turn of an agent ends after a call that succeeds.
 	EndsTurn bool
 
-	// MakesCalls says that the body only makes other calls, such as those of a program or of a sub-agent. See
-	// [plan.Call.MakesCalls].
+	// MakesCalls says that the body does nothing but make nested calls, as a program or a sub-agent
+	// does. See [plan.Call.MakesCalls].
 	//
-	// Such a call runs alone in its message, unless Classify says otherwise: with [plan.Free],
-	// sub-agents work side by side. A domain ([exec.In]) then keeps their conflicting calls apart,
-	// but not in the model's order. Without a domain, nothing keeps them apart.
+	// Such a call runs alone in its message, unless Classify says otherwise. If Classify returns
+	// [plan.Free], several sub-agents work side by side. A domain ([exec.In]) then keeps their
+	// conflicting calls apart, although not in the model's order. Without a domain, nothing keeps
+	// those calls apart.
 	MakesCalls bool
 }
 
 // ErrSpec is wrapped by the errors of [New].
 var ErrSpec = errors.New("invalid tool")
 
-// A Tool is a tool that models can call. It is never changed, and is safe for concurrent use.
+// A Tool is a tool that a model can call. It never changes, and is safe for concurrent use.
 //
-// Send its Parameters as they are. [New] has added what providers insist on, with the same meaning:
-// the top has properties and each array items, no reference leads to the top, and a boolean
-// stands for a schema only in additionalProperties and its like. Two forms of a given schema stay
-// although OpenAI and Anthropic refuse them: anyOf, oneOf or allOf at the top, and a list as items.
+// Send its Parameters to the provider as they are. [New] has already made the changes that
+// providers insist on, without changing the meaning: the top level has "properties", each array has
+// "items", no reference leads to the top level, and a boolean stands for a schema only in
+// additionalProperties and similar keywords.
+//
+// New leaves the following forms alone, although some providers refuse them. They occur mostly in
+// the tools of other servers. One such tool makes every request fail, so leave it out with
+// [Filter].
+//
+//   - anyOf, oneOf or allOf at the top level, or a list as "items" (OpenAI, Anthropic)
+//   - a property name with a character such as $, as in $top (Anthropic)
+//   - a schema that is not valid in draft 2020-12 (Anthropic)
+//   - a pattern with a look-ahead or look-behind (OpenAI in strict mode, llama.cpp)
+//   - a tool name that begins with a digit (Gemini)
+//   - an empty description, if you send it (Bedrock)
 type Tool struct {
 	Name        string          `json:"name"`
 	Description string          `json:"description,omitempty"`

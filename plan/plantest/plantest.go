@@ -10,6 +10,8 @@
 //
 // The admissions of this package, such as [NewKeyed], work out every answer from the start. They are slow and simple.
 // [Like] compares an Admission with one of them, or with any other.
+//
+// This package uses pgregory.net/rapid, so run "go mod tidy" after you first import it.
 package plantest
 
 import (

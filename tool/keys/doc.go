@@ -7,6 +7,10 @@
 //	…
 //	Classify: func(in Args) (plan.Call, error) { return root.Writes(in.Path) },
 //
+// This is not access control. If Classify returns an error, such as for a path outside the root, the
+// call still runs, but alone. So the tool's Run must refuse that path too, for example by opening
+// files through an [os.Root].
+//
 // # Files
 //
 // Two paths that lead to one file have one key, also through symbolic links, and a file has the same key before and after it

@@ -57,7 +57,6 @@ func Input(in reflect.Type, given json.RawMessage, unchecked bool) (check []*jso
 	return append([]*jsonschema.Schema{s}, check...), Complete(given), nil // the model knows this one: its errors come first
 }
 
-
 // contradiction returns an error if no value, or none with some property, can satisfy both schemas.
 func contradiction(at string, given, inferred json.RawMessage) error {
 	type schema struct {
