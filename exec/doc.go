@@ -53,8 +53,8 @@
 //  1. Claim everything that the look-up reads, such as the link as well as its target.
 //  2. If a call that is not exclusive can change the answer, claim every possible answer.
 //
-// The simplest way to follow the second rule is to make every call exclusive that can change the
-// answer of a look-up. Examples are calls that create a link, move an order to another customer, or
+// The simplest way to follow the second rule is this: if a call can change the answer of a look-up,
+// make it exclusive. Examples are calls that create a link, move an order to another customer, or
 // replace tools.
 //
 // # Lanes and gates

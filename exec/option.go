@@ -34,7 +34,8 @@ type options struct {
 // run one after another in their order, whatever [Admit] says.
 //
 // A body that makes nested calls is one body for this limit, and its nested calls have a limit of
-// their own. To resolve a deadlock, one more call can run in the place of such a body: see [Group].
+// their own. To resolve a deadlock, a call can borrow the place of such a waiting body, and so
+// exceed the limit: see [Group].
 func Limit(n int) Option {
 	return func(o *options) error {
 		if n < 1 {
@@ -59,7 +60,9 @@ func Admit(admission func() plan.Admission) Option {
 
 // GracePeriod sets how long to wait for a body after it has been cancelled or has timed out. If the
 // body has not returned by then, it is abandoned: its outcome is an [*AbandonedError], and no
-// further call of the run starts, because the body might still interfere with it.
+// further call of the run starts, because the body might still interfere with it. In a domain, an
+// abandoned body keeps its claims until it returns, so the conflicting calls of other runs still
+// wait for it.
 //
 // Without a GracePeriod, the wait lasts until the body returns. No timeout or deadline then helps
 // against a body that ignores its context.
@@ -81,8 +84,8 @@ func GracePeriod(d time.Duration) Option {
 //
 // Nested calls can be given another domain, for example for a sub-agent with resources of its own.
 // They then queue in that domain, and are not kept apart from the calls in the first domain. If the
-// outer call holds claims, this is allowed only for a [Gate] with a domain from [NewDomain]. As
-// with two locks, always nest two domains in the same order.
+// outer call holds claims, a run or a lane refuses another domain. Only a [Gate] accepts one, if it
+// is from [NewDomain]. As with two locks, always nest two domains in the same order.
 func In(d Domain) Option {
 	return func(o *options) error {
 		if d == nil {

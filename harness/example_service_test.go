@@ -99,7 +99,7 @@ func Example_tenantsWithAQuota() {
 		exec.Limit(4), // four calls of a message at once
 		// These count the calls of all sessions and tenants that get the same semaphore.
 		exec.Group(semaphore.NewWeighted(3), "refund"),
-		exec.Shared(semaphore.NewWeighted(100)), // all tools, except those with MakesCalls
+		exec.Shared(semaphore.NewWeighted(100)), // all tools, except sub-agents (MakesCalls)
 	)
 	quota := func(next tool.Handler) tool.Handler {
 		return func(ctx context.Context, c *tool.Invocation) (tool.Result, error) {

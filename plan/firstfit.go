@@ -5,16 +5,17 @@ import (
 	"slices"
 )
 
-// NewFirstFit returns an Admission that runs greedy first-fit waves: a call joins the first wave in
-// which it conflicts with no call. Conflicting calls never overlap, but can change their order. Of
-// a write of a, an exclusive call and a write of b, the last one runs before the exclusive call.
+// NewFirstFit returns an Admission that runs plain greedy first-fit waves: each call joins the
+// first wave that holds no conflicting call. Conflicting calls never overlap, but their order can
+// change. For example, given a write of a, an exclusive call and a write of b, both writes run
+// first.
 //
 // Use it if calls need only be kept apart and their order does not matter, as with increments of
-// counters or independent jobs. It often needs fewer waves than [NewWaves], the default, which
-// takes the first wave that fits and keeps the order of conflicts.
+// counters or independent jobs. It often needs fewer waves than the default, [NewWaves], which
+// keeps conflicting calls in order.
 //
-// Planning takes essentially linear time for plain keys. A call can have to look at many waves
-// only if trees are claimed, or if it is the first with its combination of several much-used keys.
+// Planning takes essentially linear time for plain keys. It can be slower if calls claim trees, or
+// many different combinations of popular keys.
 func NewFirstFit() Admission { return new(firstFit) }
 
 type firstFit struct {

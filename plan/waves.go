@@ -4,8 +4,8 @@ import "slices"
 
 // NewWaves returns the default Admission, which runs the calls in ordered waves. Each call joins
 // the first wave after all earlier calls that it conflicts with. A wave starts when all running
-// calls of the previous wave have returned. Which calls overlap therefore depends only on their
-// order and their claims, and not on how long they take.
+// calls of the previous wave have returned. The same calls always give the same waves, however long
+// they take.
 //
 // The price is that a wave lasts as long as its slowest call. Suppose that a quick write of a is
 // followed by a slow read of a and a slow read of b. The read of a is in the second wave, so it

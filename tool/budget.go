@@ -11,14 +11,15 @@ import (
 )
 
 // A Budget limits how many bytes of results the model reads. If a result is too long, its middle is
-// replaced by a notice. A limit of zero means no limit. At least 512 bytes of each result are kept,
-// even if a limit is smaller. A tool can also shorten its results itself: see [Spec.Shorten].
+// replaced by a notice. A limit of zero means no limit. Each result gets at least 512 bytes of
+// room, including the notice, even if a limit is smaller. A tool can also shorten its results
+// itself: see [Spec.Shorten].
 type Budget struct {
 	Result  int // the limit for one result
 	Message int // the limit for all results of a message; earlier results take their share first
 
-	// Small raises the 512 bytes that are kept of each result. So a result up to this size stays
-	// whole, however large the results before it are.
+	// Small raises the minimum room for each result above 512 bytes. A result of up to this size
+	// stays whole, however large the results before it are.
 	Small int
 
 	// Files gives images and other files a limit of their own: the bytes of Data in all results

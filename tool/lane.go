@@ -23,8 +23,12 @@ import (
 //
 // If ctx is cancelled, Run returns the cause of ctx, but still returns one result for every call.
 // Give all these results to the model, because some calls may have done their work. The results of
-// the others say that they did not run or were interrupted. The same holds if Observe fails, or if
-// a body is abandoned (see [exec.GracePeriod]). Only an invalid option makes Run return no results.
+// the others say that they did not run or were interrupted. The same holds if a body is abandoned
+// (see [exec.GracePeriod]). If Observe fails, every call gets a result too, but the results that
+// were not yet committed are [Withheld].
+//
+// Run returns no results only if it cannot start, because an option is invalid or the function of
+// [exec.Tenant] has failed. No call has run in that case.
 //
 // The options are those of package exec. [exec.Limit] sets how many calls run at the same time.
 // With exec.Admit([plan.NewKeyed]), a call waits only for the calls that it conflicts with. To keep
@@ -36,8 +40,9 @@ func Run(ctx context.Context, t Tools, calls []Call, opts ...exec.Option) ([]Res
 // Run is like the function [Run], but puts the functions of the pipeline around each call. If
 // Approve has postponed a question, the error is [ErrPending].
 //
-// If you call Run in the body of another call, and p has any field set, p replaces the pipeline of
-// the outer call. The outer Policy then does not see the nested calls.
+// If you call Run in the body of another call, p replaces the pipeline of the outer call, whose
+// Policy then does not see the nested calls. The exception is a p that sets nothing but Approve,
+// Session or AskWhen: it leaves the outer pipeline in place.
 func (p *Pipeline) Run(ctx context.Context, t Tools, calls []Call, opts ...exec.Option) ([]Result, error) {
 	l, err := p.Open(ctx, t, opts...)
 	if err != nil {

@@ -12,16 +12,17 @@ import (
 )
 
 // A Pipeline holds the functions that a host puts around each call. All fields are optional, and
-// the zero Pipeline adds nothing. A panic in one of the functions does not make other calls fail:
-// if Policy panics, its call is denied, and if Review panics, the result is withheld.
+// the zero Pipeline adds nothing. If Policy panics, its call is denied, and if Review panics, the
+// result is withheld. Other calls are not affected by that. A panic in Observe is treated like an
+// error of Observe.
 //
 // All functions must be safe for concurrent use, except Approve if there is only one session.
 // Policy and Review are called one at a time for the calls of a message, but nested calls can reach
 // them concurrently. Do not change the fields after the first call, and do not copy a Pipeline.
 //
-// Review and Observe get a context that is never cancelled, because every result must be checked
-// and recorded even after a cancel. The deadline of a request therefore does not stop them. If they
-// can block, give them timeouts of their own.
+// Review, Observe and [Budget.Spill] get a context that is never cancelled, because every result
+// must be checked and recorded even after a cancel. The deadline of a request therefore does not
+// stop them. If they can block, give them timeouts of their own.
 type Pipeline struct {
 	// Policy decides whether a call may run. It can be asked several times about one call: right
 	// before the call starts, and again if the call has had to wait since then. With [AskFirst], it
@@ -42,7 +43,9 @@ type Pipeline struct {
 	// Session returns nil, the message forms a session by itself.
 	Session func(ctx context.Context) *Session
 
-	// AskWhen says when questions are asked.
+	// AskWhen says when questions are asked. The default, [AskEach], delays the fewest calls.
+	// Choose [AskFirst] if the person should decide about all calls of a message before any of them
+	// runs.
 	AskWhen AskWhen
 
 	// SkipDependents keeps calls from building on a change that did not happen. If a call that
@@ -71,7 +74,8 @@ type Pipeline struct {
 	// meaning. It also does so for tools that are [Spec.Unchecked].
 	//
 	//   - A string that holds JSON of a wanted type is that value: "2", or an object encoded twice.
-	//   - An optional member that is null or "" is absent. As the arguments, both are {}.
+	//   - An optional member that is null or "" is treated as absent.
+	//   - If the arguments as a whole are null or "", they become {}.
 	//
 	// An integer such as 2.0 is written as 2. Classify, the body and [Invocation.Arguments] have
 	// the repaired arguments, and [Invocation.Call] keeps the original.

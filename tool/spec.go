@@ -116,7 +116,8 @@ type Spec[In, Out any] struct {
 	// run, unless [Pipeline.SkipDependents] is set.
 	Run func(ctx context.Context, in In) (Out, error)
 
-	// Render returns what the model reads in place of the JSON of out. Programs still get the JSON.
+	// Render returns what the model reads instead of the JSON of out. A program that the model has
+	// written (see package codemode) still gets the JSON.
 	Render func(in In, out Out) []Block
 
 	// Shorten is Render for a result that exceeds its share of the [Budget]. It returns at most
@@ -124,15 +125,17 @@ type Spec[In, Out any] struct {
 	// or nothing, or if the content is no longer what Render returns for out, the content is cut
 	// in its middle. In [Pipeline.Finish], out is decoded from the Value of the result.
 	//
-	// Calls of programs have no budget. A body knows them by [Invocation.Parent].
+	// Nested calls, such as those of a program, have no budget. For them, [Invocation.Parent] is set.
 	Shorten func(in In, out Out, room int) []Block
 
 	// Failed reports whether a call did not do its work although Run returned no error, such as a
 	// command that was killed. It matters only to [Pipeline.SkipDependents]: the result stays as it is.
 	Failed func(out Out) bool
 
-	// RunTimeout limits how long the body and its middleware may run. Prefer it to Timeout. It does
-	// not include time spent waiting, so a call that succeeds alone also succeeds beside others.
+	// RunTimeout limits how long the body and its middleware may run. Prefer it to Timeout. Its
+	// clock starts only when the call has its approval, its claims and its place in the limits, so
+	// waiting for other calls does not use it up. Any waiting inside the middleware or the body
+	// does.
 	RunTimeout time.Duration
 
 	// Timeout limits the time from the arrival of the message until the call returns. That includes
@@ -144,7 +147,7 @@ type Spec[In, Out any] struct {
 	// tool has no Run. Each call is passed to [Pipeline.Approve] as a [Question] with External set,
 	// and the [Answer] carries the Result. The answer can come later: see [ErrPending].
 	//
-	// A call is handed out when the earlier calls that it conflicts with have settled, and after
+	// A call goes to Approve when the earlier calls that it conflicts with have settled, and after
 	// its approval if the policy wants one. Later conflicting calls wait for its result. Other
 	// calls continue, as they do while a call waits for an approval.
 	//

@@ -21,7 +21,7 @@ func printSummary(out io.Writer) {
 	random := usual.compare()
 
 	fmt.Fprintf(out, "In %d of the shop's %s messages with several calls, running the calls in reverse changes\n"+
-		"something. In %d, it changes the final state or which calls succeed.\n\n",
+		"a result or the final state. In %d, it changes the final state or which calls succeed.\n\n",
 		changed, thousands(len(retail)), serious)
 
 	fmt.Fprintln(out, "| messages with several calls              | one by one | waves | keyed |")

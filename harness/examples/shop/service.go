@@ -98,7 +98,7 @@ type reply struct {
 
 // run waits until no other request works on the session, and then acts with a new agent for its log.
 func (s *service) run(ctx context.Context, id string, act action) (out reply, err error) {
-	// A client that hangs up must not cancel a refund halfway, nor take its result with it.
+	// A client that hangs up must not cancel a refund halfway, or cause its result to be lost.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Minute)
 	defer cancel()
 	err = s.lead(ctx, id, func(ctx context.Context, log *session.Log) error {
