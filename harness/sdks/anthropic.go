@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"github.com/anthropics/anthropic-sdk-go"
 
@@ -87,7 +88,8 @@ func AskAnthropic(ctx context.Context, client anthropic.Client, tools tool.Tools
 	return AskAnthropicModel(ctx, client, tools, anthropic.ModelClaudeSonnet5_5, question)
 }
 
-// anthropicReply returns a message for the history, or none if it is empty, which Anthropic refuses.
+// anthropicReply returns a message for the history, without the blocks that Anthropic would refuse.
+// It returns no message if nothing is left.
 func anthropicReply(message *anthropic.Message) []anthropic.MessageParam {
 	var content []anthropic.ContentBlockParamUnion
 	for _, block := range message.Content {
@@ -96,7 +98,11 @@ func anthropicReply(message *anthropic.Message) []anthropic.MessageParam {
 				return b.OfToolUse != nil || b.OfThinking != nil || b.OfRedactedThinking != nil
 			})
 		}
-		content = append(content, block.ToParam())
+		isBlank := block.Type == "text" && strings.TrimSpace(block.Text) == ""
+		isUnsigned := block.Type == "thinking" && block.Signature == "" // it was cut off
+		if !isBlank && !isUnsigned {
+			content = append(content, block.ToParam())
+		}
 	}
 	if len(content) == 0 {
 		return nil

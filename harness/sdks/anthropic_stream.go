@@ -3,6 +3,7 @@ package sdks
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"io"
 
 	"github.com/anthropics/anthropic-sdk-go"
@@ -22,13 +23,16 @@ func StreamAnthropic(ctx context.Context, client anthropic.Client, tools tool.To
 // converseAnthropicStream is [converseAnthropic] with a stream.
 func converseAnthropicStream(ctx context.Context, client anthropic.Client, tools tool.Tools, request *anthropic.MessageNewParams, show func(text string)) (answer string, err error) {
 	for {
-		message, err := receiveAnthropic(ctx, client, *request, show)
+		message, malformed, err := receiveAnthropic(ctx, client, *request, show)
 		if err != nil {
 			return "", err
 		}
 		calls, err := tool.ParseCalls([]byte(message.RawJSON()))
 		if err != nil {
 			return "", err
+		}
+		for i, call := range calls {
+			calls[i].Arguments = cmp.Or(malformed[call.ID], call.Arguments)
 		}
 		request.Messages = append(request.Messages, anthropicReply(message)...)
 		if message.StopReason == anthropic.StopReasonPauseTurn {
@@ -45,22 +49,30 @@ func converseAnthropicStream(ctx context.Context, client anthropic.Client, tools
 	}
 }
 
-// receiveAnthropic streams one message.
-func receiveAnthropic(ctx context.Context, client anthropic.Client, request anthropic.MessageNewParams, show func(string)) (*anthropic.Message, error) {
+// receiveAnthropic streams one message. It also returns the arguments that are not JSON, by the ID
+// of their call. The SDK replaces those with {}, with which a tool might run.
+func receiveAnthropic(ctx context.Context, client anthropic.Client, request anthropic.MessageNewParams, show func(string)) (_ *anthropic.Message, malformed map[string]string, _ error) {
 	stream := client.Messages.NewStreaming(ctx, request)
 	defer stream.Close()
 	var message anthropic.Message
+	malformed = map[string]string{}
 	for stream.Next() {
 		event := stream.Current()
+		for i, block := range message.Content {
+			ends := event.Type == "message_stop" || event.Type == "content_block_stop" && event.Index == int64(i)
+			if ends && block.Type == "tool_use" && !json.Valid(block.Input) {
+				malformed[block.ID] = string(block.Input)
+			}
+		}
 		if err := message.Accumulate(event); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if event.Delta.Text != "" {
 			show(event.Delta.Text)
 		}
 		if event.Type == "message_stop" { // only now RawJSON has the content
-			return &message, nil
+			return &message, malformed, nil
 		}
 	}
-	return nil, cmp.Or(stream.Err(), io.ErrUnexpectedEOF)
+	return nil, nil, cmp.Or(stream.Err(), io.ErrUnexpectedEOF)
 }

@@ -24,6 +24,9 @@
 //   - Nothing limits the number of requests, or shortens a conversation that has grown too long.
 //   - The loops for Anthropic and for OpenAI's Responses API keep empty or repeated call IDs. Those
 //     providers send none, but a server that imitates them might.
+//   - If you offer Anthropic's own tools, such as web search, a call of one can stay open until the
+//     next response. If anything but results follows it, such as an image or the user's next message
+//     after a cancel, remove that call from the history. Module harness/kwanthropic does so by itself.
 //   - If several conversations use the same data, add exec.In with a common domain to runCalls.
 //
 // anthropic_runner.go is for the tool runner in Anthropic's SDK, and says what that leaves to you.
