@@ -27,7 +27,9 @@
 // # When an answer does not end normally
 //
 //   - If Claude pauses its turn while it uses Anthropic's own tools, such as web search, it is asked
-//     to continue, up to 10 times for one answer.
+//     to continue, up to 10 times for one answer. A call of such a tool that never got its result,
+//     for example because the user wrote a message first, is left out of later requests.
+//   - If the turn is cancelled while Claude is writing, the text so far is not stored.
 //   - If Claude refuses, the turn fails with an error that gives the reason. No call of that answer
 //     runs, and the answer is not added to the conversation. The message that caused the refusal
 //     stays, so you may need a new session or another model.

@@ -6,7 +6,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
+	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/tool"
 )
 
@@ -80,5 +82,17 @@ func TestOtherErrorsLoseNoImage(t *testing.T) {
 		c.reject = nil
 		mustAsk(t, log, c.model(plain), nil)
 		assert.Equal(t, 1, images(c.last()))
+	}
+}
+
+func TestARejectedImageIsRememberedIfTheAnswerIsCutOff(t *testing.T) {
+	for _, cutOff := range []string{says("max_tokens", text("Half")), started + pieces(text("Half")) + overloaded} {
+		bad, good := png("bad"), png("good")
+		c, log := &claude{t: t, replies: []string{cutOff, done}, reject: rejecting(bad)}, newLog(t)
+		_, err := ask(t, log, c.model(plain), nil, bad)
+		require.ErrorIs(t, err, harness.ErrCutOff)
+		mustAsk(t, log, c.model(plain), nil, good)
+		assert.Len(t, c.refusals, 1)
+		assert.Contains(t, c.last(), sentAs(good))
 	}
 }

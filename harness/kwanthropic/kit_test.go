@@ -1,6 +1,7 @@
 package kwanthropic_test
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -36,6 +37,8 @@ func use(id, name string) object {
 }
 
 var search = object{"type": "server_tool_use", "id": "s", "name": "web_search", "input": object{"query": "q"}}
+
+var found = object{"type": "web_search_tool_result", "tool_use_id": "s", "content": []object{}}
 
 func event(e object) string { return fmt.Sprintf("event: %s\ndata: %s\n\n", e["type"], encode(e)) }
 
@@ -115,15 +118,40 @@ func (c *claude) check(request object) (refusal, signature string) {
 			switch {
 			case b["type"] == "thinking" && b["signature"] != sign():
 				refusal = "Invalid `signature` in `thinking` block. The block is bound to a different conversation."
-			case b["type"] == "text" && b["text"] == "":
-				refusal = "text content blocks must be non-empty"
+			case b["type"] == "text" && strings.TrimSpace(b["text"].(string)) == "":
+				refusal = "text content blocks must contain non-whitespace text"
 			case b["type"] == "tool_use" && !validID.MatchString(b["id"].(string)):
 				refusal = "tool_use.id: String should match pattern"
 			}
 			read += encode(b)
 		}
 	}
-	return refusal, sign()
+	return cmp.Or(refusal, checkSequence(request["messages"].([]any))), sign()
+}
+
+// checkSequence returns why the API refuses the order of the blocks, or "".
+func checkSequence(messages []any) string {
+	open := map[any]bool{} // calls of server tools
+	for _, m := range messages {
+		var b object
+		for _, item := range m.(object)["content"].([]any) {
+			b = item.(object)
+			switch {
+			case b["type"] == "server_tool_use":
+				open[b["id"]] = true
+			case b["type"] == "web_search_tool_result" && !open[b["tool_use_id"]]:
+				return "a search result has no call"
+			case b["type"] == "web_search_tool_result":
+				delete(open, b["tool_use_id"])
+			case m.(object)["role"] == "user" && b["type"] != "tool_result" && len(open) > 0:
+				return "a search has no result"
+			}
+		}
+		if b["type"] == "thinking" {
+			return "the final block of a message is a thought"
+		}
+	}
+	return ""
 }
 
 func (c *claude) ServeHTTP(w http.ResponseWriter, r *http.Request) {

@@ -149,6 +149,8 @@ func (e *exchange) textMessage() session.Message {
 	m := session.Message{Role: session.RoleAssistant, Usage: e.usage}
 	if e.text.Len() > 0 {
 		m.Content = tool.Text(e.text.String()).Content
+		// Even if the blocks of the answer are not kept, later requests must know what was rejected.
+		m.Native = encodeNative(nil, "", e.leftOut)
 	}
 	return m
 }

@@ -75,7 +75,7 @@ func TestEndings(t *testing.T) {
 		"invalid":           {replies: []string{started + invalid}, err: "No."},
 		"broken after text": {replies: []string{half + overloaded}, answer: "Half", err: "cut off", has: "Half", lacks: "tool_use"},
 		"pause": {
-			replies: []string{says("pause_turn", text("Wait. "), search), started + overloaded, done},
+			replies: []string{says("pause_turn", text("Wait. "), search), started + overloaded, says("end_turn", found, text("Done."))},
 			answer:  "Wait. Done.", has: "server_tool_use",
 		},
 		"endless pause": {replies: slices.Repeat([]string{says("pause_turn", search)}, 11), err: "pause_turn", lacks: "server_tool_use"},
@@ -95,6 +95,15 @@ func TestEndings(t *testing.T) {
 		"limit behind a call": {replies: []string{says("max_tokens", use("a", "read"), unsigned), done}, answer: "Done.", lacks: "Hm"},
 		"limit in a search":   {replies: []string{says("max_tokens", text("Half"), search)}, answer: "Half", err: "cut off", has: "Half", lacks: "server_tool_use"},
 		"limit in thinking":   {replies: []string{says("max_tokens", unsigned)}, err: "cut off", lacks: "Hm"},
+		"blank before a call": {replies: []string{says("tool_use", text("\n\n"), use("a", "read")), done}, answer: "Done.", ran: 1},
+		"search beside a call": {
+			replies: []string{says("tool_use", search, use("a", "read")), says("end_turn", found, text("Done."))},
+			answer:  "Done.", ran: 1, has: "web_search_tool_result",
+		},
+		"limit behind a search result": {
+			replies: []string{says("tool_use", search, use("a", "read")), says("max_tokens", found, text("Half"))},
+			answer:  "Half", err: "cut off", ran: 1, has: "Half", lacks: "server_tool_use",
+		},
 		"malformed arguments": {replies: []string{says("tool_use", malformed), done}, answer: "Done.", has: "arguments are invalid"},
 		"empty":               {replies: []string{says("end_turn", text(" "))}, answer: " ", lacks: "assistant"},
 	} {

@@ -49,9 +49,15 @@ func nativeOf(m session.Message) native {
 	return envelope.Anthropic
 }
 
-// typeOf returns the type of a stored block.
-func typeOf(block json.RawMessage) string {
-	var b struct{ Type string }
-	_ = json.Unmarshal(block, &b) // the API judges a block without a type
-	return b.Type
+// A header has the members of a stored block that decide whether it is sent.
+type header struct {
+	Type      string `json:"type"`
+	ID        string `json:"id"`          // in a call of one of Anthropic's own tools
+	ToolUseID string `json:"tool_use_id"` // in the result of such a call
+}
+
+func headerOf(block json.RawMessage) header {
+	var h header
+	_ = json.Unmarshal(block, &h) // the API judges a block without a type
+	return h
 }

@@ -9,6 +9,7 @@ import (
 	"hash"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/anthropics/anthropic-sdk-go"
 	"github.com/anthropics/anthropic-sdk-go/packages/param"
@@ -25,6 +26,7 @@ type prompt struct {
 	params anthropic.MessageNewParams
 	read   hash.Hash // of the instructions, the tools and the blocks so far
 
+	unpaired   map[string]bool // see [unpairedServerCalls]
 	leftOut    map[string]bool // the keys of the files that are not sent
 	fileCounts map[string]int  // how often each content has come so far
 
@@ -64,6 +66,7 @@ func newPrompt(base anthropic.MessageNewParams, r harness.Request, rejected omis
 		leaveOut(natives[i].LeftOut, i)
 	}
 	leaveOut(rejected, len(r.Messages))
+	p.unpaired = unpairedServerCalls(r.Messages, natives)
 
 	for i, m := range r.Messages {
 		if m.Role == session.RoleAssistant {
@@ -120,26 +123,34 @@ func (p *prompt) addAnswer(m session.Message, n native, mayHaveThinking bool) {
 	var blocks []block
 	if len(n.Content) > 0 {
 		p.olderFiles, p.newFiles = append(p.olderFiles, p.newFiles...), nil
-	} else if text := m.Text(); text != "" {
+	} else if text := m.Text(); strings.TrimSpace(text) != "" {
 		blocks = append(blocks, anthropic.NewTextBlock(text))
 	}
 	thinkingIsValid := mayHaveThinking && n.Prefix == p.digest()
 	calls := m.Calls
+	end := len(blocks) // behind the last block that is not thinking
 	for _, stored := range n.Content {
-		switch kind := typeOf(stored); {
-		case kind == "tool_use" && len(calls) > 0:
+		switch b := headerOf(stored); {
+		case b.Type == "tool_use" && len(calls) > 0:
 			blocks = append(blocks, toolUse(calls[0]))
 			calls = calls[1:]
-		case kind == "tool_use": // the host has removed the call from the message
-		case isThinking(kind) && !thinkingIsValid:
-		default:
-			p.hasThinking = p.hasThinking || isThinking(kind)
+			end = len(blocks)
+		case b.Type == "tool_use": // the host has removed the call from the message
+		case p.unpaired[b.ID] || p.unpaired[b.ToolUseID]:
+		case isThinking(b.Type) && !thinkingIsValid:
+		case isThinking(b.Type):
+			p.hasThinking = true
 			blocks = append(blocks, param.Override[block](stored))
+		default:
+			blocks = append(blocks, param.Override[block](stored))
+			end = len(blocks)
 		}
 	}
 	for _, c := range calls {
 		blocks = append(blocks, toolUse(c))
+		end = len(blocks)
 	}
+	blocks = blocks[:end] // the API refuses a message that ends with thinking
 	p.add(anthropic.MessageParamRoleAssistant, blocks)
 }
 

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"strings"
 	"time"
 
 	"github.com/anthropics/anthropic-sdk-go"
@@ -113,9 +114,9 @@ func (p *part) contentToReturn() (content []anthropic.ContentBlockParamUnion) {
 	for i, b := range p.Content {
 		// Before a fallback, another model has refused. Its calls do not run, so they get no results.
 		isWithdrawn := i < lastFallback && (b.Type == "tool_use" || isThinking(b.Type))
-		isEmpty := b.Type == "text" && b.Text == ""
+		isBlank := b.Type == "text" && strings.TrimSpace(b.Text) == ""
 		isUnsigned := b.Type == "thinking" && b.Signature == ""
-		if !isWithdrawn && !isEmpty && !isUnsigned {
+		if !isWithdrawn && !isBlank && !isUnsigned {
 			content = append(content, b.ToParam())
 		}
 	}

@@ -93,3 +93,11 @@ func TestAStoredSessionContinuesWithItsThinking(t *testing.T) {
 	assert.Equal(t, 2, c.thinking)
 	assert.Contains(t, c.last(), `"name":"read","type":"tool_use"`)
 }
+
+func TestThinkingAtTheEndOfAnAnswerIsNotSentBack(t *testing.T) {
+	thought := object{"type": "thinking", "thinking": "Hm", "signature": "s"}
+	c, log := &claude{t: t, replies: []string{says("end_turn", text("Done."), thought)}}, newLog(t)
+	mustAsk(t, log, c.model(plain), nil)
+	mustAsk(t, log, c.model(plain), nil)
+	assert.Empty(t, c.refusals)
+}
