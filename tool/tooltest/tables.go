@@ -19,31 +19,58 @@ import (
 //	Digest: func(db *sql.DB) (string, error) { return tooltest.Tables(db, "customers", "orders") },
 //
 // Name every table that a tool can change, including those that a cascade or a trigger changes. The
-// text does not depend on the order of the rows, and a table needs no key. If rows get the current
-// time or a random ID, remove those with [World.Normalize], and keep them out of the first column,
-// by which the rows are sorted.
+// text does not depend on the order of the rows, and a table needs no key. Each row is named after
+// its first column, and times are written as in RFC 3339. A time at midnight in UTC is written as a
+// plain date, such as 2026-01-02.
 //
-// Tables works with SQLite and PostgreSQL. Each name is quoted as a single identifier, so spell it as
-// the database stores it, which in PostgreSQL is usually in lower case. For a table in another schema,
-// set the connection's search_path.
+// If rows get the current time or a random ID, remove those with [World.Normalize]. That happens
+// only after the rows have been sorted, column by column. So the columns before such a value must
+// be enough to tell the rows apart. If they are not, pass the name of a view that leaves the value
+// out.
+//
+// Tables works with SQLite and PostgreSQL. Each name is quoted as a single identifier, so spell it
+// as the database stores it, which in PostgreSQL is usually in lower case. For a table in another
+// schema, set the connection's search_path.
 func Tables(db *sql.DB, names ...string) (string, error) {
 	if db == nil || len(names) == 0 {
 		return "", errors.New("tooltest.Tables needs a database and the name of at least one table")
 	}
-	tables := map[string][]json.RawMessage{}
+	tables := map[string]map[string]json.RawMessage{}
 	for _, name := range names {
 		rows, err := readTable(db, name)
 		if err != nil {
 			return "", fmt.Errorf("read table %q: %w", name, err)
 		}
-		tables[name] = rows
+		tables[name] = byName(rows)
 	}
 	text, err := json.Marshal(tables)
 	return string(text), err
 }
 
-// readTable returns the sorted rows of a table.
-func readTable(db *sql.DB, name string) ([]json.RawMessage, error) {
+// A row is an encoded row of a table.
+type row struct {
+	first  string // the value of the first column, which is usually the key
+	object json.RawMessage
+}
+
+// byName names each row after its first column. In a list, one deleted row would move all later
+// rows, and reports would show them as changed.
+func byName(rows []row) map[string]json.RawMessage {
+	slices.SortFunc(rows, func(a, b row) int { return bytes.Compare(a.object, b.object) })
+	named := map[string]json.RawMessage{}
+	copies := map[string]int{}
+	for _, r := range rows {
+		name := r.first
+		for named[name] != nil { // the first column need not be unique
+			copies[r.first]++
+			name = fmt.Sprintf("%s#%d", r.first, copies[r.first]+1)
+		}
+		named[name] = r.object
+	}
+	return named
+}
+
+func readTable(db *sql.DB, name string) ([]row, error) {
 	if name == "" || strings.ContainsRune(name, 0) { // a driver would end the query at the NUL
 		return nil, errors.New("that is not the name of a table")
 	}
@@ -61,34 +88,36 @@ func readTable(db *sql.DB, name string) ([]json.RawMessage, error) {
 	for i := range values {
 		targets[i] = &values[i]
 	}
-	table := []json.RawMessage{} // an empty table is [], and not null
+	var table []row
 	for rows.Next() {
 		if err := rows.Scan(targets...); err != nil {
 			return nil, err
 		}
-		row, err := encodeRow(columns, values)
+		encoded, err := encodeRow(columns, values)
 		if err != nil {
 			return nil, err
 		}
-		table = append(table, row)
+		table = append(table, encoded)
 	}
-	slices.SortFunc(table, slices.Compare)
 	return table, rows.Err()
 }
 
-// encodeRow returns an object whose members have the order of the columns. The first one is usually
-// the key, so a row keeps its place among the sorted rows when its other values change.
-func encodeRow(columns []string, values []any) (json.RawMessage, error) {
+// encodeRow makes an object whose members have the order of the columns.
+func encodeRow(columns []string, values []any) (row, error) {
+	var first string
 	members := make([][]byte, len(columns))
 	for i, column := range columns {
 		name, _ := json.Marshal(column) // every string can be encoded
 		value, err := json.Marshal(encodable(values[i]))
 		if err != nil {
-			return nil, fmt.Errorf("column %q: %w", column, err)
+			return row{}, fmt.Errorf("column %q: %w", column, err)
+		}
+		if i == 0 {
+			first = strings.Trim(string(value), `"`)
 		}
 		members[i] = fmt.Appendf(name, ":%s", value)
 	}
-	return fmt.Appendf(nil, "{%s}", bytes.Join(members, []byte(","))), nil
+	return row{first, fmt.Appendf(nil, "{%s}", bytes.Join(members, []byte(",")))}, nil
 }
 
 // encodable replaces the values of a driver that JSON would refuse, or could not tell from others.
@@ -108,7 +137,8 @@ func encodable(value any) any {
 			return map[string]string{"number": fmt.Sprint(v)}
 		}
 	case time.Time:
-		return v.UTC().Format(time.RFC3339Nano)
+		// Drivers return a DATE as a time. The search needs the spelling that tools take as an argument.
+		return strings.TrimSuffix(v.Format(time.RFC3339Nano), "T00:00:00Z")
 	}
 	return value
 }

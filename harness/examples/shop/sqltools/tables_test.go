@@ -62,7 +62,7 @@ func forEachDatabase(t *testing.T, test func(*testing.T, database)) {
 func TestTheDigestDoesNotDependOnTheOrderOfRows(t *testing.T) {
 	forEachDatabase(t, func(t *testing.T, d database) {
 		d.run(`CREATE TABLE tags (name TEXT, count INT); CREATE TABLE unused (id INT)`)
-		const want = `{"tags":[{"name":"a","count":2},{"name":"a","count":2},{"name":"b","count":null}],"unused":[]}`
+		const want = `{"tags":{"a":{"name":"a","count":2},"a#2":{"name":"a","count":2},"b":{"name":"b","count":null}},"unused":{}}`
 		for _, values := range []string{`('a', 2), ('b', NULL), ('a', 2)`, `('b', NULL), ('a', 2), ('a', 2)`} {
 			d.run(`DELETE FROM tags; INSERT INTO tags VALUES ` + values)
 			assert.Equal(t, want, d.digest("unused", "tags"))
@@ -108,16 +108,27 @@ func TestEveryChangeOfAValueChangesTheDigest(t *testing.T) {
 func TestANameStaysAName(t *testing.T) {
 	forEachDatabase(t, func(t *testing.T, d database) {
 		d.run(`CREATE TABLE "order" (id INT); CREATE TABLE "My ""old"".orders?" (id INT)`)
-		assert.Equal(t, `{"My \"old\".orders?":[],"order":[]}`, d.digest("order", `My "old".orders?`))
+		assert.Equal(t, `{"My \"old\".orders?":{},"order":{}}`, d.digest("order", `My "old".orders?`))
 		for _, name := range []string{"missing", "", "order\x00", `order"; DROP TABLE "order`, `order" WHERE 1=1 --`} {
 			_, err := tooltest.Tables(d.DB, "order", name)
 			assert.ErrorContains(t, err, "read table", name)
 		}
-		assert.Equal(t, `{"order":[]}`, d.digest("order"))
+		assert.Equal(t, `{"order":{}}`, d.digest("order"))
 
 		_, err := tooltest.Tables(d.DB)
 		assert.ErrorContains(t, err, "at least one table")
 		_, err = tooltest.Tables(nil, "order")
 		assert.ErrorContains(t, err, "needs a database")
+	})
+}
+
+func TestADateKeepsItsSpellingAndNoRowHidesAnother(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, d database) {
+		d.run(`CREATE TABLE days (day DATE); INSERT INTO days VALUES ('2026-03-17')`)
+		assert.Equal(t, `{"days":{"2026-03-17":{"day":"2026-03-17"}}}`, d.digest("days"))
+
+		d.run(`CREATE TABLE tags (name TEXT); INSERT INTO tags VALUES ('a'), ('a'), ('a#2'), ('a')`)
+		d.run(`CREATE VIEW names AS SELECT name FROM tags`)
+		assert.Equal(t, 4, strings.Count(d.digest("names"), `"name"`))
 	})
 }
