@@ -3,6 +3,7 @@ package bench
 import (
 	"fmt"
 	"path/filepath"
+	"strings"
 
 	"github.com/keywave-go/keywave/bench/transcript"
 )
@@ -32,7 +33,7 @@ func (r *Report) noteConflicts(m *transcript.Message, calls []Call, keep int) {
 
 // shorten cuts a text from a log to a length that suits a line of the summary.
 func shorten(text string) string {
-	short := fmt.Sprintf("%.100s", text)
+	short := fmt.Sprintf("%.100s", strings.ReplaceAll(text, "\n", " "))
 	if len(short) < len(text) {
 		short += "…"
 	}
@@ -50,7 +51,7 @@ func (r *Report) conflictSummary() []string {
 	scope := count(r.untimed.Messages, "saved message") + " with several calls"
 	notCounted := ""
 	if r.untimedLacksRules {
-		notCounted = " Calls that no rule fits are not counted, and may conflict too."
+		notCounted = " Calls for which no rule names any keys are not counted, and may conflict too."
 	}
 	if r.Conflicting == 0 {
 		return []string{"The rules show no conflicting calls in the " + scope + "." + notCounted}

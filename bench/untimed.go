@@ -22,7 +22,7 @@ func (r *Report) addUntimed(calls []Call, limit int) {
 	calls = slices.Clone(calls)
 	for i := range calls {
 		calls[i].takes = time.Second
-		r.untimedLacksRules = r.untimedLacksRules || calls[i].unfit != nil
+		r.untimedLacksRules = r.untimedLacksRules || calls[i].unfit != nil || calls[i].class.Exclusive()
 	}
 	took := func(a plan.Admission) time.Duration { return lastEnd(simulate(a, calls, limit)) }
 	w.Messages++

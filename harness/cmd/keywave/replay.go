@@ -189,7 +189,7 @@ func printReport(out output, r *bench.Report) {
 		fmt.Fprintln(out, command.Printable(sentence))
 	}
 	// A host's own records around Anthropic's messages look like the log of a coding agent.
-	if r.NoStart > 0 && r.Waits.Messages == 0 {
+	if r.NoStart > 0 && !r.EquallyLong && r.Waits.Recorded == 0 {
 		fmt.Fprintln(out, "The files were read as an agent's logs. Without the times of their calls, they cannot be compared "+
 			"with the rolling pool. If they are your host's own records, save only the messages in them, one on each line.")
 	}

@@ -47,7 +47,7 @@ func TestReplayNamesTheMostFrequentConflicts(t *testing.T) {
 	out, err := replayFiles(t, files)
 	require.NoError(t, err)
 	assert.Contains(t, out, "conflicting calls in 3 of 7 saved messages")
-	assert.Contains(t, out, "no rule fits are not counted")
+	assert.Contains(t, out, "no rule names any keys are not counted")
 	assert.Contains(t, out, `   2 × get and ship, such as get {"id":"2"} before ship {"id":"2"} in a.jsonl:2
    1 × move and ship, such as move {"id":"1"} before ship {"id":"1"} in a.jsonl:1
 `)
@@ -131,4 +131,18 @@ func TestReplaySaysWhyOwnRecordsGetNoTable(t *testing.T) {
 	out, err = replayFiles(t, map[string]string{"a.jsonl": message})
 	require.NoError(t, err)
 	assert.Regexp(t, `keyed +0\.50`, out)
+}
+
+func TestReplaySaysWhyAHostsRecordsGetNoTable(t *testing.T) {
+	const message = `"message":{"role":"assistant","content":[` +
+		`{"type":"tool_use","id":"a","name":"move","input":{"id":"1"}},` +
+		`{"type":"tool_use","id":"b","name":"ship","input":{"id":"1"}}]}}` + "\n"
+	const results = `"message":{"role":"user","content":[` +
+		`{"type":"tool_result","tool_use_id":"a"},{"type":"tool_result","tool_use_id":"b"}]}}` + "\n"
+	for _, time := range []string{"", `"timestamp":"2026-01-01T00:00:00Z",`} {
+		records := `{"type":"assistant",` + time + message + `{"type":"user",` + time + results
+		out, err := replayFiles(t, map[string]string{"a.jsonl": records})
+		require.NoError(t, err)
+		assert.Contains(t, out, "save only the messages in them")
+	}
 }
