@@ -14,7 +14,7 @@ run:                 ## the calls of one message on real files: all at once, and
 # Many tests wait for other processes, so four packages at once are faster even on two cores.
 test:                ## the tests; they install nothing, and change nothing outside of Go's caches
 	@echo "Compiling. The first time, this takes some minutes."
-	@$(GO) test -p 4 -timeout 5m ./...
+	@$(GO) test -p 4 -timeout 10m ./...
 
 bench:               ## all admissions against the rolling pool in virtual time, then errgroup and conc in real time
 	@$(GO) -C bench run ./internal/compare

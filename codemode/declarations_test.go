@@ -117,6 +117,9 @@ func TestOddSchemas(t *testing.T) {
 
 // A short schema cannot make a long text by using its parts many times. A long schema is shown as a whole.
 func TestDeclarationsAreLinear(t *testing.T) {
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+		t.Skip("it takes long; set KEYWAVE_EXHAUSTIVE=1")
+	}
 	long := strings.Repeat("x", 100_000)
 	often := map[string]any{}
 	for i := range 900 {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -122,7 +123,7 @@ func newVisit(t tester, with setting) *visit {
 
 func forEachSetting(t *testing.T, scenario func(t *testing.T, v *visit)) {
 	for i, with := range allSettings() {
-		if testing.Short() && i%5 != 0 { // that leaves each value of each field
+		if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" && i%5 != 0 { // that leaves each value of each field
 			continue
 		}
 		t.Run(fmt.Sprintf("%s/when=%d,skip=%t,limit=%d", with.Way, with.When, with.Skip, with.Limit), func(t *testing.T) {

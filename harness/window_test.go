@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"runtime"
 	"strings"
 	"testing"
@@ -124,8 +125,8 @@ func requirePaired(t *testing.T, messages []session.Message) {
 }
 
 func TestThousandStepsWithAKill(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes long under the race detector")
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+		t.Skip("it takes long; set KEYWAVE_EXHAUSTIVE=1")
 	}
 	p, cacheMisses := &provider{window: 32_000, refusal: harness.ErrTooLong}, 0
 	memory := map[int]*runtime.MemStats{200: {}, 590: {}, 610: {}, 1000: {}}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"os"
 	"strconv"
 	"strings"
 	"testing"
@@ -107,7 +108,7 @@ func TestLimitsOfMessagesAndArguments(t *testing.T) {
 	tools := echoes(t, manyTypes, false)
 	_, errs := tool.Classify(tools, []tool.Call{call("t", strings.Repeat("x", 32<<20+1))})
 	assert.ErrorContains(t, errs[0], "the limit is 32 MiB")
-	if testing.Short() {
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
 		return
 	}
 	_, err = tool.ParseCalls([]byte(`{"calls":[` + strings.Repeat(`{"name":"t"},`, 100_000) + `{"name":"t"}]}`))

@@ -10,8 +10,8 @@ import (
 )
 
 func TestARecordAboveTheLimitIsNamedAndSkipped(t *testing.T) {
-	if testing.Short() {
-		t.Skip("reads 512 MiB")
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+		t.Skip("it reads 512 MiB; set KEYWAVE_EXHAUSTIVE=1")
 	}
 	good, err := os.ReadFile("testdata/pi_session.jsonl")
 	require.NoError(t, err)

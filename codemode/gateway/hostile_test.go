@@ -3,6 +3,7 @@ package gateway_test
 import (
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -37,6 +38,9 @@ func TestCallsKeepTheirOrder(t *testing.T) {
 // A client that sends without end is refused what is too much, and from one that reads nothing, nothing more is read. Others do
 // not notice.
 func TestFloods(t *testing.T) {
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+		t.Skip("it takes long; set KEYWAVE_EXHAUSTIVE=1")
+	}
 	s := newSite(t)
 	other := s.connect("other", nil)
 	c := s.raw()

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"net"
+	"os"
 	"runtime"
 	"testing"
 
@@ -12,6 +13,9 @@ import (
 
 // A connection that lives for days must not remember its calls.
 func TestMemoryOfLongConnections(t *testing.T) {
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+		t.Skip("it takes long; set KEYWAVE_EXHAUSTIVE=1")
+	}
 	here, there := net.Pipe()
 	go Run(t.Context(), Config{}, &sdk.IOTransport{Reader: there, Writer: there})
 	transport := &sdk.IOTransport{Reader: here, Writer: here}

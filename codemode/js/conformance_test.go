@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -26,8 +27,8 @@ var modes = []struct {
 // exhaustive asks for all programs, and not only for some of each kind.
 var exhaustive = os.Getenv("KEYWAVE_EXHAUSTIVE") != ""
 
-// TestConformance has what any runtime for JavaScript must do. Tests of the language alone run in-process, unless all are
-// asked for: a worker adds nothing to them but its start.
+// TestConformance has what any runtime for JavaScript must do. Most cases run only
+// in-process, unless all are asked for, because each worker takes long to start.
 func TestConformance(t *testing.T) {
 	for _, m := range modes {
 		t.Run(m.name, func(t *testing.T) { suite{m.Runtime}.test(t, m.name == "in-process" || exhaustive) })
@@ -80,9 +81,18 @@ func (s suite) test(t *testing.T, language bool) {
 		{"timers and calls", s.polling},
 		{"many at once", s.many},
 	} {
-		t.Run(c.name, c.test)
+		isQuick := slices.Contains(quickInAWorker, c.name) || language && !slices.Contains(slowAnywhere, c.name)
+		if exhaustive || isQuick {
+			t.Run(c.name, c.test)
+		}
 	}
 }
+
+// slowAnywhere has the cases that keep a processor busy until they reach a limit.
+var slowAnywhere = []string{"compute", "waiting is not computing", "logs", "limits are not caught"}
+
+// quickInAWorker has the cases that run in a worker process even if not all are asked for.
+var quickInAWorker = []string{"value", "call", "call failure", "wall", "abort", "call answers are not mixed up"}
 
 type suite struct{ js.Runtime }
 

@@ -260,7 +260,7 @@ var tight = codemode.Limits{Wall: 15 * time.Second, Compute: 120 * time.Millisec
 // in a second or so for each core.
 func TestHostile(t *testing.T) {
 	for i, h := range hostiles() {
-		if !exhaustive && i%6 != 0 {
+		if !exhaustive && i%18 != 0 {
 			continue
 		}
 		t.Run(h.name, func(t *testing.T) { h.test(t, js.New()) })

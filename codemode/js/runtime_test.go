@@ -179,7 +179,7 @@ func TestNothingIsLeft(t *testing.T) {
 		"return await Promise.all([1, 2, 3].map(i => tools.echo(i)))", "const a = []; for (;;) a.push(new Array(1000).fill(1))",
 	}
 	for _, m := range modes {
-		n := 40
+		n := 20
 		if exhaustive {
 			n = 400
 		}

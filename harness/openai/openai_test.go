@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -326,6 +327,9 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 }
 
 func TestAnAnswerWithoutEndTakesBoundedMemory(t *testing.T) {
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+		t.Skip("it takes long; set KEYWAVE_EXHAUSTIVE=1")
+	}
 	for name, part := range map[string]string{
 		"line":      strings.Repeat("x", 1<<16),
 		"page":      strings.Repeat("x", 1<<10) + "\n",

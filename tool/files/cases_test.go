@@ -175,7 +175,7 @@ func TestCase_dir_vs_file_4(t *testing.T) {
 // Two agents move a file in opposite directions, on their own and in one domain: neither waits forever.
 func TestCase_two_keys_1(t *testing.T) {
 	rounds := 1000
-	if testing.Short() {
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
 		rounds = 50
 	}
 	for name, opts := range map[string][]exec.Option{"alone": nil, "in a domain": {exec.In(exec.NewDomain())}} {

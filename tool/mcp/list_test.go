@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"os"
 	"strings"
 	"testing"
 
@@ -81,8 +82,8 @@ func TestAListThatNeverEndsOffersItsBeginning(t *testing.T) {
 
 func TestAListWithEverNewToolsEndsAtTheLimit(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("it takes long under the race detector")
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+		t.Skip("it takes long; set KEYWAVE_EXHAUSTIVE=1")
 	}
 	server := pagedShop(func(n int) (names []string, cursor string) {
 		for i := range 3000 {

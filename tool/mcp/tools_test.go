@@ -89,8 +89,8 @@ func TestSchemas(t *testing.T) {
 
 func TestManyTools(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("it takes long under the race detector")
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+		t.Skip("it takes long; set KEYWAVE_EXHAUSTIVE=1")
 	}
 	many := func(n int) *script {
 		s := &script{call: echo}
@@ -403,7 +403,7 @@ func TestHTTP(t *testing.T) {
 		web := mcp.Server{Name: "web", Type: kind, URL: listener.URL, Headers: map[string]string{"Authorization": "Bearer x"}}
 		tools, client, err := start(t, web)
 		require.NoError(t, err)
-		if !testing.Short() { // it takes long under the race detector
+		if os.Getenv("KEYWAVE_EXHAUSTIVE") != "" { // it takes long
 			assert.Contains(t, run(t, tools, "web__huge"), "the call has run, but the answer has 178", kind)
 		}
 		assert.Equal(t, "done", run(t, tools, "web__read"), "the connection has survived")

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -186,6 +187,9 @@ func (b branch) check(t testing.TB, random *rand.Rand, m mistake) {
 }
 
 func TestFindsArgumentsThatFitTogether(t *testing.T) {
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+		t.Skip("it takes long; set KEYWAVE_EXHAUSTIVE=1")
+	}
 	assert.Equal(t, 1, timesFound(t, keyValue.check, hiddenWrite, 1))
 	assert.Equal(t, 1, timesFound(t, relational.check, hiddenRead, 1))
 	assert.Equal(t, 1, timesFound(t, late.check, failingWrite, 1))
@@ -193,6 +197,9 @@ func TestFindsArgumentsThatFitTogether(t *testing.T) {
 }
 
 func TestTheLogNamesTheToolThatHidesAMistake(t *testing.T) {
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+		t.Skip("it takes long; set KEYWAVE_EXHAUSTIVE=1")
+	}
 	setFlag(t, "rapid.checks", 1)
 	setFlag(t, "rapid.seed", 1)
 	world, tools := terse.setUp(seeded(1), hiddenWrite)

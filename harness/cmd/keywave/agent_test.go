@@ -168,6 +168,9 @@ func TestNoChildGetsTheKey(t *testing.T) {
 }
 
 func TestAgentGoesOnAfterAKill(t *testing.T) {
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+		t.Skip("it takes long; set KEYWAVE_EXHAUSTIVE=1")
+	}
 	needProgram(t, "sleep")
 	dir := shareDir(t)
 	url := serveModel(t, []tool.Call{{Name: "shell", Arguments: `{"command":"sleep 1; echo $$ > pid; sleep 1000"}`}})

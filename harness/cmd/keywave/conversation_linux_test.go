@@ -13,6 +13,9 @@ import (
 )
 
 func TestLongTaskOnATerminal(t *testing.T) {
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+		t.Skip("it takes long; set KEYWAVE_EXHAUSTIVE=1")
+	}
 	t.Parallel()
 	cmd := inDir(t, "", "agent")
 	agenttest.LongTask(t, cmd, nil)

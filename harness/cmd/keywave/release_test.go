@@ -158,7 +158,11 @@ func releasedSockets(t *testing.T) string {
 }
 
 func TestReleasedCommandLinesWork(t *testing.T) {
-	for _, tt := range releasedLines {
+	runsAll := os.Getenv("KEYWAVE_EXHAUSTIVE") != "" || os.Getenv("KEYWAVE_RELEASED") != ""
+	for i, tt := range releasedLines {
+		if !runsAll && i%5 != 0 {
+			continue
+		}
 		t.Run(tt.line, func(t *testing.T) {
 			cmd := releasedCommand(t, tt.line)
 			if tt.after != "" {

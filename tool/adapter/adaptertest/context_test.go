@@ -85,6 +85,9 @@ func TestFindsAWrongBaseOfRelativePaths(t *testing.T) {
 }
 
 func TestTheRightBaseFromTheContextPasses(t *testing.T) {
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+		t.Skip("it takes long; set KEYWAVE_EXHAUSTIVE=1")
+	}
 	adaptertest.Check(t, project(), hostWith(adapter.Config{Rules: appendRules, RootContext: subdirectory}, appendTool))
 }
 

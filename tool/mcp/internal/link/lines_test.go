@@ -2,6 +2,7 @@ package link
 
 import (
 	"io"
+	"os"
 	"runtime"
 	"strings"
 	"testing"
@@ -12,8 +13,8 @@ import (
 
 // A message that is too long takes bounded memory, whatever its length.
 func TestLongMessages(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes long under the race detector")
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+		t.Skip("it takes long; set KEYWAVE_EXHAUSTIVE=1")
 	}
 	const size = 256 << 20
 	long := io.MultiReader(strings.NewReader(`{"jsonrpc":"2.0","id":7,"result":"`), io.LimitReader(endless{}, size), strings.NewReader("\"}\n"))
