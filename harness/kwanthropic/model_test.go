@@ -104,8 +104,9 @@ func TestEndings(t *testing.T) {
 			replies: []string{says("tool_use", search, use("a", "read")), says("max_tokens", found, text("Half"))},
 			answer:  "Half", err: "cut off", ran: 1, has: "Half", lacks: "server_tool_use",
 		},
-		"malformed arguments": {replies: []string{says("tool_use", malformed), done}, answer: "Done.", has: "arguments are invalid"},
-		"empty":               {replies: []string{says("end_turn", text(" "))}, answer: " ", lacks: "assistant"},
+		"limit in a blank text": {replies: []string{says("max_tokens", text(" "))}, answer: " ", err: "cut off", lacks: "assistant"},
+		"malformed arguments":   {replies: []string{says("tool_use", malformed), done}, answer: "Done.", has: "arguments are invalid"},
+		"empty":                 {replies: []string{says("end_turn", text(" "))}, answer: " ", lacks: "assistant"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -130,5 +130,9 @@ func TestADateKeepsItsSpellingAndNoRowHidesAnother(t *testing.T) {
 		d.run(`CREATE TABLE tags (name TEXT); INSERT INTO tags VALUES ('a'), ('a'), ('a#2'), ('a')`)
 		d.run(`CREATE VIEW names AS SELECT name FROM tags`)
 		assert.Equal(t, 4, strings.Count(d.digest("names"), `"name"`))
+		if !d.isPostgres { // only SQLite can mix types, and texts are sorted before numbers
+			d.run(`CREATE TABLE mixed (v); INSERT INTO mixed VALUES ('1#2'), (1), (1)`)
+			assert.Equal(t, 3, strings.Count(d.digest("mixed"), `"v"`))
+		}
 	})
 }
