@@ -203,7 +203,7 @@ func TestAConversationOfAnotherProviderContinues(t *testing.T) {
 			return session.Message{Content: tool.Text("Done.").Content, Native: []byte(`["secret"]`)}, nil
 		}
 		calls := []tool.Call{{ID: "functions.read:0", Name: "read"}, {ID: "functions.read.0", Name: "read"}}
-		return session.Message{Calls: calls, Native: []byte(`{"server":"x","reasoning":"secret"}`)}, nil
+		return session.Message{Content: tool.Text("\n").Content, Calls: calls, Native: []byte(`{"server":"x","reasoning":"secret"}`)}, nil
 	}
 	c, log, tools := &claude{t: t}, newLog(t), toolsOf(t, ok, "read")
 	mustAsk(t, log, other, tools)
