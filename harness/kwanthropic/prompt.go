@@ -9,7 +9,6 @@ import (
 	"hash"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/anthropics/anthropic-sdk-go"
 	"github.com/anthropics/anthropic-sdk-go/packages/param"
@@ -123,7 +122,7 @@ func (p *prompt) addAnswer(m session.Message, n native, mayHaveThinking bool) {
 	var blocks []block
 	if len(n.Content) > 0 {
 		p.olderFiles, p.newFiles = append(p.olderFiles, p.newFiles...), nil
-	} else if text := m.Text(); strings.TrimSpace(text) != "" {
+	} else if text := m.Text(); text != "" { // the log has removed a blank text
 		blocks = append(blocks, anthropic.NewTextBlock(text))
 	}
 	thinkingIsValid := mayHaveThinking && n.Prefix == p.digest()
