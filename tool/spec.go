@@ -70,8 +70,8 @@ type Spec[In, Out any] struct {
 	// Classify returns the claims of a call, which decide whether it may overlap other calls.
 	// Without Classify, every call runs alone.
 	//
-	// An error from Classify does not refuse the call. The call still runs, but alone. So Classify
-	// is not access control, and Run must check the arguments too.
+	// If Classify returns an error, the call still runs, but alone. So Classify cannot keep a call
+	// from running, and Run must check the arguments too.
 	//
 	// Classify is called more than once for each call. It must be quick, and must not change the
 	// arguments. If In is a pointer, Classify can leave a value for Run, such as the target of a

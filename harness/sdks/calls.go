@@ -15,7 +15,7 @@ var shortener = &tool.Pipeline{Budget: tool.Budget{Message: 400_000, Files: 16 <
 // runCalls returns one result for each call, even together with an error. Add the results to the
 // history before you return that error, because providers refuse a call without a result.
 func runCalls(ctx context.Context, tools tool.Tools, calls []tool.Call) ([]tool.Result, error) {
-	// Without a grace period, no cancel would end the wait for a tool that ignores its context.
+	// The grace period gives up on a tool that is still running five seconds after a cancel.
 	results, runErr := tool.Run(ctx, tools, calls, exec.GracePeriod(5*time.Second))
 
 	// If a tool runs this loop as a sub-agent, tool.Run applies the policy of the outer call.

@@ -11,8 +11,9 @@ import (
 // could not be cancelled.
 const leadPause = 10 * time.Millisecond
 
-// Lead waits until no other request or process has the log in a file open, opens it, and calls f
-// with it. When f returns, Lead closes the log. It creates the file if there is none.
+// Lead gives f sole use of the log in a file. If the log is open elsewhere, in this process or
+// another, Lead first waits for it to be closed. It creates the file if there is none, and closes
+// the log when f returns.
 //
 // A service should use Lead instead of [Open], which fails while the log is in use: two requests
 // for one session can arrive together, such as two results from a browser. Requests that wait get

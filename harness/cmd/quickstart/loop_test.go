@@ -35,7 +35,7 @@ func converse(ctx context.Context, chat *Chat, tools *tool.Set) error {
 		if len(calls) == 0 && !paused {
 			return nil // the model has answered
 		}
-		// Without a grace period, no timeout ends the wait for a tool that ignores its context.
+		// The grace period gives up on a tool that is still running five seconds after a cancel.
 		results, err := pipeline.Run(ctx, tools, calls, exec.In(domain), exec.GracePeriod(5*time.Second))
 
 		// Even after a cancel, each call has a result. Providers refuse a history that lacks one.
