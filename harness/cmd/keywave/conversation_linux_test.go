@@ -87,3 +87,24 @@ func TestQuestionsNameWhatIsLost(t *testing.T) {
 	assert.Zero(t, p.Sees("Done.").ExitCode())
 	assert.Equal(t, "2\n", contentOf(t, dir, "b"))
 }
+
+// The terminal is in raw mode at the prompt, and while the agent drops keys that were typed before
+// a question. After a key in either place, the next wait for input begins in that mode.
+func TestCtrlDAnswersAQuestionAfterRawMode(t *testing.T) {
+	t.Parallel()
+	m, dir := agenttest.NewModel(t), t.TempDir()
+	p := agenttest.Start(t, agentIn(t, dir, m.URL))
+	p.Sees(agenttest.Prompt).Types("Work.\r")
+	m.Next("Work.").Call(`write {"path":"a","content":"x"}`)
+	p.Sees("Run it? ").Types("\x04")
+
+	request := m.Next("was rejected")
+	p.Types("typed early").Sees("typed early")
+	request.Call(`write {"path":"b","content":"x"}`)
+	p.Sees("Run it? ").Types("\x04")
+	m.Next().Say("Done.")
+
+	assert.Zero(t, p.Sees("Done.", agenttest.Prompt).Types("\x04").ExitCode())
+	assert.NoFileExists(t, filepath.Join(dir, "a"))
+	assert.NoFileExists(t, filepath.Join(dir, "b"))
+}

@@ -4,7 +4,6 @@ package screen
 
 import (
 	"context"
-	"io"
 	"os"
 )
 
@@ -12,8 +11,6 @@ import (
 const terminalEchoes = true
 
 func enableEscapes(*os.File) bool { return true }
-
-func keysOf(terminal *os.File) io.Reader { return terminal }
 
 func (k *keyboard) readTypedLine(ctx context.Context) (string, error) { return k.readLine(ctx) }
 
