@@ -145,6 +145,10 @@ func TestTheMessagesOfAResponseStayApart(t *testing.T) {
 func TestNoCallOfAWithdrawnAnswerRuns(t *testing.T) {
 	first, second := pieceEvent(0, "a", "f", "{}"), pieceEvent(1, "b", "f", "{}")
 	chat := func(last string) http.HandlerFunc { return events(saysHi, first, second, last) }
+	endsWith := func(reason, later string) http.HandlerFunc {
+		end := func(reason string) string { return `{"choices":[{"finish_reason":"` + reason + `"}]}` }
+		return events(saysHi, first, second, end(reason), end(later))
+	}
 	incomplete := func(reason string) http.HandlerFunc {
 		const call = `{"type":"function_call","call_id":"a","name":"f","arguments":"{}"}`
 		return whole(200, `{"status":"incomplete","incomplete_details":{"reason":"`+reason+`"},`+
@@ -162,6 +166,11 @@ func TestNoCallOfAWithdrawnAnswerRuns(t *testing.T) {
 		"filter as type":    {chat(`{"error":{"type":"content_filter","message":"No."}}`), true},
 		"refusal":           {chat(`{"choices":[{"delta":{"refusal":"No."},"finish_reason":"stop"}]}`), true},
 		"limit, Responses":  {incomplete("max_output_tokens"), false},
+		"filter, then stop": {endsWith("content_filter", "stop"), true},
+		"stop, then filter": {endsWith("stop", "content_filter"), true},
+		"limit, then none":  {endsWith("length", ""), false},
+		"limit, then stop":  {endsWith("length", "stop"), false},
+		"limit and filter":  {endsWith("length", "content_filter"), true},
 	} {
 		m, _, err := ask(t, c.server)
 		require.NoError(t, err, name)
@@ -169,4 +178,13 @@ func TestNoCallOfAWithdrawnAnswerRuns(t *testing.T) {
 		assert.Equal(t, c.withdrawn, m.Calls[0].CutOff, name)
 		assert.True(t, m.Calls[1].CutOff, name)
 	}
+}
+
+// Some servers fill in a reason before the answer has ended.
+func TestALaterReasonReplacesAnUnknownOne(t *testing.T) {
+	early, last := `{"choices":[{"finish_reason":"null"}]}`, `{"choices":[{"finish_reason":"tool_calls"}]}`
+	m, _, err := ask(t, events(early, pieceEvent(0, "a", "f", "{}"), last))
+	require.NoError(t, err)
+	require.Len(t, m.Calls, 1)
+	assert.False(t, m.Calls[0].CutOff)
 }

@@ -124,7 +124,19 @@ func (a *answer) addChoice(c choice) {
 		a.keepWhole(*c.Message)
 	}
 	a.say(said)
-	a.reason = cmp.Or(c.FinishReason, a.reason)
+	a.addReason(c.FinishReason)
+}
+
+// addReason keeps the latest reason for the end of the message. A proxy can add a "stop" of its own
+// after the provider's reason, and that must not let calls run that were withdrawn or cut off.
+func (a *answer) addReason(reason string) {
+	switch {
+	case reason == "" || reason == a.reason:
+	case a.reason != "" && withdraws(a.reason):
+	case a.reason == "length" && !cutsOff(reason):
+	default:
+		a.reason = reason
+	}
 }
 
 // keepWhole keeps the latest message of a stream, which usually repeats the calls of the one before.

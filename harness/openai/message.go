@@ -66,10 +66,17 @@ func (a *answer) judgeCalls(cutOff bool) ([]tool.Call, error) {
 // cutsOff reports whether a message that ends for this reason is incomplete. Only
 // [tool.ParseCalls] knows the reasons, so it is asked about a call that is whole.
 func cutsOff(reason string) bool {
-	whole := object{"function": object{"name": "f", "arguments": "{}"}}
-	calls, err := parseCompletion(reason, object{"tool_calls": []object{whole}})
+	calls, err := parseCompletion(reason, object{"tool_calls": []object{wholeCall}})
 	return err != nil || calls[0].CutOff
 }
+
+// withdraws reports whether this reason takes back all calls of a message, and not only the last.
+func withdraws(reason string) bool {
+	calls, err := parseCompletion(reason, object{"tool_calls": []object{wholeCall, wholeCall}})
+	return err == nil && calls[0].CutOff
+}
+
+var wholeCall = object{"function": object{"name": "f", "arguments": "{}"}}
 
 // parseCompletion returns the calls of a chat completion that has a choice for each message.
 func parseCompletion(reason string, messages ...object) ([]tool.Call, error) {

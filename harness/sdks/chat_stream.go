@@ -88,16 +88,27 @@ func receiveChat(ctx context.Context, client openai.Client, request openai.ChatC
 	stream := client.Chat.Completions.NewStreaming(ctx, request)
 	defer stream.Close()
 	var all openai.ChatCompletionAccumulator
+	var reason string // the accumulator keeps only that of the last chunk, which can have none
 	for stream.Next() {
 		chunk := stream.Current()
 		all.AddChunk(chunk)
-		if len(chunk.Choices) > 0 && chunk.Choices[0].Delta.Content != "" {
-			show(chunk.Choices[0].Delta.Content)
+		if len(chunk.Choices) == 0 {
+			continue
+		}
+		choice := chunk.Choices[0]
+		if choice.Delta.Content != "" {
+			show(choice.Delta.Content)
+		}
+		// A proxy can add a "stop" of its own, which must not hide that calls were cut off.
+		cutOff := reason == "length" || reason == "content_filter"
+		if !cutOff || choice.FinishReason == "content_filter" {
+			reason = cmp.Or(choice.FinishReason, reason)
 		}
 	}
-	if len(all.Choices) == 0 || all.Choices[0].FinishReason == "" {
+	if len(all.Choices) == 0 || reason == "" {
 		return nil, cmp.Or(stream.Err(), io.ErrUnexpectedEOF)
 	}
+	all.Choices[0].FinishReason = reason
 	return &all.ChatCompletion, nil
 }
 

@@ -200,3 +200,27 @@ func TestParseCallsNoticesAnUnfinishedAccumulator(t *testing.T) {
 		assert.True(t, calls[0].CutOff, "%T", response)
 	}
 }
+
+// Proxies can send another chunk after the one that gives the reason for the end.
+func TestALateChunkDoesNotHideWhyAChatStreamEnded(t *testing.T) {
+	p := providers["chat"]
+	for _, c := range []struct {
+		reason, later string
+		drawn         []string
+	}{
+		{`"content_filter"`, `"stop"`, nil},
+		{`"stop"`, `"content_filter"`, nil},
+		{`"length"`, `"stop"`, nil},
+		{`"tool_calls"`, `null`, []string{"cat"}},
+	} {
+		t.Run(c.reason+c.later, func(t *testing.T) {
+			end := func(reason string) string { return `{"choices":[{"delta":{},"finish_reason":` + reason + `}]}` }
+			events := []string{p.call[0], p.call[1], end(c.reason), end(c.later), `{"choices":[]}`}
+			tools, drawn := drawing(t)
+			url, _ := serve(t, eventStream(events), eventStream(p.answer))
+			_, err := p.stream(t.Context(), url, tools, func(string) {})
+			require.NoError(t, err)
+			assert.Equal(t, c.drawn, *drawn)
+		})
+	}
+}
