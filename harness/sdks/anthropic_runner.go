@@ -1,8 +1,10 @@
 package sdks
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"sync"
 
 	"github.com/anthropics/anthropic-sdk-go"
 
@@ -42,41 +44,102 @@ func newGuardedRunner(client anthropic.Client, guard *adapter.Guard, tools []ant
 }
 
 func (runner guardedRunner) run(ctx context.Context) (*anthropic.BetaMessage, error) {
-	order := runner.guard.NewOrder()
+	calls := new(runnerCalls)
 	for {
 		// NextMessage runs the calls of the last message before it asks for the next one.
-		message, err := runner.NextMessage(context.WithValue(ctx, orderKey{}, order))
+		message, err := runner.NextMessage(context.WithValue(ctx, callsKey{}, calls))
 		if err != nil {
+			runner.answerDropped(calls)
 			return nil, err
 		}
 		if message == nil {
 			return runner.LastMessage(), nil
 		}
-		order = runner.guard.NewOrder()
-		for _, block := range message.Content {
-			if block.Type == "fallback" { // another model took over: the runner drops the calls so far
-				order = runner.guard.NewOrder()
-			}
-			if block.Type == "tool_use" && runner.known[block.Name] {
-				// The tool will get this, and not block.Input: the runner rounds long numbers.
-				arguments, _ := json.Marshal(block.AsToolUse().Input) // it was JSON before
-				order.Expect(adapter.Call{Name: block.Name, Arguments: string(arguments)})
-			}
-		}
+		calls = runner.expect(message)
 	}
 }
 
-type orderKey struct{}
+// expect tells the guard the order of the calls in a message.
+func (runner guardedRunner) expect(message *anthropic.BetaMessage) *runnerCalls {
+	calls := &runnerCalls{order: runner.guard.NewOrder()}
+	for _, block := range message.Content {
+		switch block.Type {
+		case "fallback": // another model took over: the runner drops the calls so far
+			calls = &runnerCalls{order: runner.guard.NewOrder()}
+		case "tool_use":
+			// The tool will get this, and not block.Input: the runner rounds long numbers.
+			arguments, _ := json.Marshal(block.AsToolUse().Input) // it was JSON before
+			call := adapter.Call{Name: block.Name, Arguments: string(arguments)}
+			calls.all = append(calls.all, &runnerCall{id: block.ID, call: call})
+			if runner.known[block.Name] {
+				calls.order.Expect(call)
+			}
+		}
+	}
+	return calls
+}
+
+// answerDropped adds the results of the last message to the history, unless the runner has. If its
+// context ends before it has started every call, it drops all results, even those of finished work.
+func (runner guardedRunner) answerDropped(calls *runnerCalls) {
+	history := runner.Messages()
+	if len(calls.all) == 0 || history[len(history)-1].Role != anthropic.BetaMessageParamRoleAssistant {
+		return
+	}
+	var results []anthropic.BetaContentBlockParamUnion
+	for _, c := range calls.all { // the runner has waited for its tools, so none still writes here
+		result := cmp.Or(c.result, errorResult("The call did not run."))
+		result.ToolUseID = c.id
+		results = append(results, anthropic.BetaContentBlockParamUnion{OfToolResult: result})
+	}
+	runner.AppendMessages(anthropic.NewBetaUserMessage(results...))
+}
+
+func errorResult(text string) *anthropic.BetaToolResultBlockParam {
+	return anthropic.NewBetaToolResultBlock("", text, true).OfToolResult
+}
+
+// runnerCalls are the calls of one message. The tools find them in their context, under callsKey.
+type runnerCalls struct {
+	order *adapter.Order
+	all   []*runnerCall
+	mu    sync.Mutex // keeps two equal calls from recording their results in the same place
+}
+
+type callsKey struct{}
+
+type runnerCall struct {
+	id     string
+	call   adapter.Call
+	result *anthropic.BetaToolResultBlockParam // nil until the call has ended
+}
+
+// record gives a result to the first such call that has none.
+func (calls *runnerCalls) record(call adapter.Call, result *anthropic.BetaToolResultBlockParam) {
+	calls.mu.Lock()
+	defer calls.mu.Unlock()
+	for _, c := range calls.all {
+		if c.call == call && c.result == nil {
+			c.result = result
+			return
+		}
+	}
+}
 
 // A guardedTool waits for the turn of each call.
 type guardedTool struct{ anthropic.BetaTool }
 
 func (t guardedTool) Execute(ctx context.Context, input json.RawMessage) (content []anthropic.BetaToolResultBlockParamContentUnion, err error) {
-	order := ctx.Value(orderKey{}).(*adapter.Order)
+	calls := ctx.Value(callsKey{}).(*runnerCalls)
 	call := adapter.Call{Name: t.Name(), Arguments: string(input)}
-	err = order.Run(ctx, call, func(ctx context.Context) (err error) {
+	err = calls.order.Run(ctx, call, func(ctx context.Context) (err error) {
 		content, err = t.BetaTool.Execute(ctx, input)
 		return err
 	})
+	result := &anthropic.BetaToolResultBlockParam{Content: content}
+	if err != nil {
+		result = errorResult("Error: " + err.Error())
+	}
+	calls.record(call, result)
 	return content, err
 }

@@ -114,3 +114,34 @@ func TestToolRunner(t *testing.T) {
 		assert.Len(t, guarded(t, func() {}, claudePauses), 2)
 	})
 }
+
+// The message has so many calls that the first one usually cancels before the runner has started the
+// last. If it does not, the runner keeps the results by itself, and the history must be as good.
+func TestToolRunnerKeepsResultsAfterAnEarlyCancel(t *testing.T) {
+	guard, err := adapter.New(adapter.Config{})
+	require.NoError(t, err)
+	var params anthropic.BetaToolRunnerParams
+	params.Model, params.MaxTokens = "m", 100
+	blocks := []string{appends("a", "done")}
+	for i := range 500 {
+		blocks = append(blocks, appends("a", fmt.Sprint(i)))
+	}
+	for range 3 {
+		ctx, cancel := context.WithCancel(t.Context())
+		url, _ := serve(t, claudeCalls(blocks...))
+		runner := newGuardedRunner(anthropicClient(url), guard, appender(new(sync.Map), cancel), params)
+		_, err := runner.run(ctx)
+		require.ErrorIs(t, err, context.Canceled)
+
+		history := runner.Messages()
+		require.Len(t, history, 2)
+		results := history[1].Content
+		require.Len(t, results, len(blocks))
+		require.Equal(t, "done", results[0].OfToolResult.ToolUseID)
+		require.Equal(t, "done", results[0].OfToolResult.Content[0].OfText.Text)
+		for i, block := range results[1:] {
+			require.Equal(t, fmt.Sprint(i), block.OfToolResult.ToolUseID)
+			require.True(t, block.OfToolResult.IsError.Value)
+		}
+	}
+}
