@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -99,7 +100,7 @@ func TestCtrlDAnswersAQuestionAfterRawMode(t *testing.T) {
 	p.Sees("Run it? ").Types("\x04")
 
 	request := m.Next("was rejected")
-	p.Types("typed early").Sees("typed early")
+	p.Types("~").Sees("~") // typed too early
 	request.Call(`write {"path":"b","content":"x"}`)
 	p.Sees("Run it? ").Types("\x04")
 	m.Next().Say("Done.")
@@ -107,4 +108,27 @@ func TestCtrlDAnswersAQuestionAfterRawMode(t *testing.T) {
 	assert.Zero(t, p.Sees("Done.", agenttest.Prompt).Types("\x04").ExitCode())
 	assert.NoFileExists(t, filepath.Join(dir, "a"))
 	assert.NoFileExists(t, filepath.Join(dir, "b"))
+}
+
+// While a job is in the background, the terminal has the mode of the shell's line editor, in which
+// Enter does not end a line. The agent must not take that for the mode that it should restore.
+func TestQuestionsWorkAfterTimeInTheBackground(t *testing.T) {
+	t.Parallel()
+	const script = `set -m; stty -icrnl; "$@" & wait $!; stty icrnl; fg`
+	for name, task := range map[string][]string{"at the prompt": nil, "at a question": {"Work."}} {
+		t.Run(name, func(t *testing.T) {
+			m := agenttest.NewModel(t)
+			agent := agentIn(t, t.TempDir(), m.URL, task...)
+			shell := exec.Command("sh", append([]string{"-c", script, "sh"}, agent.Args...)...)
+			shell.Dir, shell.Env = agent.Dir, agent.Env
+			p := agenttest.Start(t, shell)
+			if task == nil {
+				p.Sees(agenttest.Prompt).Types("Work.\r")
+			}
+			m.Next("Work.").Call(`write {"path":"a","content":"x"}`)
+			p.Sees("Run it? ").Types("y\r")
+			m.Next("a: created").Say("Done.")
+			assert.Zero(t, p.Sees("Done.").Types("\x04").ExitCode())
+		})
+	}
 }

@@ -27,6 +27,9 @@ func enableEscapes(console *os.File) bool {
 	return windows.SetConsoleMode(handle, mode) == nil
 }
 
+// awaitForeground does nothing, because a console has no background jobs.
+func awaitForeground(int) {}
+
 func interruptSelf() { _ = windows.GenerateConsoleCtrlEvent(windows.CTRL_C_EVENT, 0) }
 
 // keysOf returns the characters of a console's key events as they come. An ordinary read would keep

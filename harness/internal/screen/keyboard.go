@@ -141,6 +141,13 @@ func (k *keyboard) readLine(ctx context.Context) (string, error) {
 	}
 }
 
+// makeRaw puts the terminal into raw mode, and returns the mode to restore. A job in the background
+// would get the mode of the shell's line editor, so it waits for the foreground first.
+func (k *keyboard) makeRaw() (*term.State, error) {
+	awaitForeground(k.fd)
+	return term.MakeRaw(k.fd)
+}
+
 // quiet is how long no key must come before a question is asked.
 const quiet = 200 * time.Millisecond
 
@@ -150,7 +157,7 @@ func (k *keyboard) discard(ctx context.Context) error {
 	if !k.terminal {
 		return nil
 	}
-	state, err := term.MakeRaw(k.fd)
+	state, err := k.makeRaw()
 	if err != nil {
 		return err
 	}

@@ -29,3 +29,14 @@ func (k polledKeys) Read(p []byte) (int, error) {
 		}
 	}
 }
+
+// awaitForeground returns when the process is not in the background of the terminal. A poll, unlike
+// a read, does not stop a background job, but this call does. It is tcdrain, and changes nothing.
+func awaitForeground(terminal int) {
+	for {
+		err := unix.IoctlSetInt(terminal, unix.TCSBRK, 1)
+		if err != unix.EINTR {
+			return
+		}
+	}
+}

@@ -1,6 +1,10 @@
 package screen
 
 import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
 	"os"
 	"runtime"
 	"testing"
@@ -15,14 +19,8 @@ import (
 )
 
 func TestAWaitForKeysThatBeganInRawModeEnds(t *testing.T) {
-	for name, end := range map[string]func(person *os.File) error{
-		"at Ctrl+D": func(person *os.File) error {
-			_, err := person.Write([]byte{ctrlD})
-			return err
-		},
-		"at a hangup": (*os.File).Close,
-	} {
-		t.Run(name, func(t *testing.T) {
+	for _, hangsUp := range []bool{false, true} {
+		t.Run(fmt.Sprint("hangs up: ", hangsUp), func(t *testing.T) {
 			person, terminal := agenttest.OpenTerminal(t)
 			defer terminal.Close()
 			fd := int(terminal.Fd())
@@ -46,11 +44,18 @@ func TestAWaitForKeysThatBeganInRawModeEnds(t *testing.T) {
 				time.Sleep(time.Millisecond)
 			}
 			require.NoError(t, term.Restore(fd, state))
-			require.NoError(t, end(person))
+			ends := []error{io.EOF}
+			if hangsUp {
+				ends = append(ends, unix.EIO) // in the middle of the hangup
+				err = person.Close()
+			} else {
+				_, err = person.Write([]byte{ctrlD})
+			}
+			require.NoError(t, err)
 
 			select {
 			case err := <-ended:
-				assert.Error(t, err) // EOF, or EIO in the middle of a hangup
+				assert.Contains(t, ends, cmp.Or(errors.Unwrap(err), err))
 			case <-time.After(time.Minute):
 				t.Fatal("the wait has not ended")
 			}

@@ -32,7 +32,7 @@ func (s *Screen) prompt(ctx context.Context) (string, error) {
 	s.settle()
 	fmt.Fprintln(s.out)
 	k := s.keys
-	state, err := term.MakeRaw(k.fd)
+	state, err := k.makeRaw()
 	if err != nil {
 		return "", err
 	}
