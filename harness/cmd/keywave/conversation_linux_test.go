@@ -128,7 +128,11 @@ func TestQuestionsWorkAfterTimeInTheBackground(t *testing.T) {
 			m.Next("Work.").Call(`write {"path":"a","content":"x"}`)
 			p.Sees("Run it? ").Types("y\r")
 			m.Next("a: created").Say("Done.")
-			assert.Zero(t, p.Sees("Done.").Types("\x04").ExitCode())
+			p.Sees("Done.")
+			if task == nil {
+				p.Sees(agenttest.Prompt).Types("\x04")
+			}
+			assert.Zero(t, p.ExitCode())
 		})
 	}
 }
