@@ -170,6 +170,7 @@ func TestNoCallOfAWithdrawnAnswerRuns(t *testing.T) {
 		"stop, then filter": {endsWith("stop", "content_filter"), true},
 		"limit, then none":  {endsWith("length", ""), false},
 		"limit, then stop":  {endsWith("length", "stop"), false},
+		"error, then stop":  {endsWith("error", "stop"), false},
 		"limit and filter":  {endsWith("length", "content_filter"), true},
 	} {
 		m, _, err := ask(t, c.server)

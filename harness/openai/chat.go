@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -127,17 +128,22 @@ func (a *answer) addChoice(c choice) {
 	a.addReason(c.FinishReason)
 }
 
-// addReason keeps the latest reason for the end of the message. A proxy can add a "stop" of its own
-// after the provider's reason, and that must not let calls run that were withdrawn or cut off.
+// addReason notes why the message has ended. A later reason usually replaces an earlier one, which
+// may have been a placeholder. But a proxy can add a "stop" of its own after the provider's reason,
+// and that must not let calls run that were withdrawn or cut off.
 func (a *answer) addReason(reason string) {
 	switch {
-	case reason == "" || reason == a.reason:
-	case a.reason != "" && withdraws(a.reason):
-	case a.reason == "length" && !cutsOff(reason):
+	case reason == "" || reason == a.reason: // nothing is new
+	case a.reason != "" && withdraws(a.reason): // a withdrawal is final
+	case slices.Contains(earlyEnds, a.reason) && !cutsOff(reason): // the message stays incomplete
 	default:
 		a.reason = reason
 	}
 }
+
+// earlyEnds are the reasons that servers are known to give for an incomplete message. [cutsOff]
+// would accept a placeholder too.
+var earlyEnds = []string{"length", "max_tokens", "model_length", "error", "abort"}
 
 // keepWhole keeps the latest message of a stream, which usually repeats the calls of the one before.
 func (a *answer) keepWhole(d delta) {

@@ -88,28 +88,36 @@ func receiveChat(ctx context.Context, client openai.Client, request openai.ChatC
 	stream := client.Chat.Completions.NewStreaming(ctx, request)
 	defer stream.Close()
 	var all openai.ChatCompletionAccumulator
-	var reason string // the accumulator keeps only that of the last chunk, which can have none
 	for stream.Next() {
 		chunk := stream.Current()
+		if len(all.Choices) > 0 && len(chunk.Choices) > 0 {
+			chunk.Choices[0].FinishReason = reasonAfter(all.Choices[0].FinishReason, chunk.Choices[0])
+		}
 		all.AddChunk(chunk)
-		if len(chunk.Choices) == 0 {
-			continue
-		}
-		choice := chunk.Choices[0]
-		if choice.Delta.Content != "" {
-			show(choice.Delta.Content)
-		}
-		// A proxy can add a "stop" of its own, which must not hide that calls were cut off.
-		cutOff := reason == "length" || reason == "content_filter"
-		if !cutOff || choice.FinishReason == "content_filter" {
-			reason = cmp.Or(choice.FinishReason, reason)
+		if len(chunk.Choices) > 0 && chunk.Choices[0].Delta.Content != "" {
+			show(chunk.Choices[0].Delta.Content)
 		}
 	}
-	if len(all.Choices) == 0 || reason == "" {
+	if len(all.Choices) == 0 || all.Choices[0].FinishReason == "" {
 		return nil, cmp.Or(stream.Err(), io.ErrUnexpectedEOF)
 	}
-	all.Choices[0].FinishReason = reason
 	return &all.ChatCompletion, nil
+}
+
+// reasonAfter returns why a completion has ended, once a further chunk has arrived. The accumulator
+// would always take that chunk's reason. But proxies add chunks without a reason, or with a "stop" of
+// their own that would hide a content filter or the limit of tokens.
+func reasonAfter(earlier string, next openai.ChatCompletionChunkChoice) string {
+	saysMore := next.Delta.Content != "" || len(next.Delta.ToolCalls) > 0
+	switch {
+	case next.FinishReason == "content_filter":
+		return next.FinishReason
+	case earlier == "content_filter", earlier == "length":
+		return earlier
+	case next.FinishReason == "" && !saysMore:
+		return earlier
+	}
+	return next.FinishReason
 }
 
 // chatResults returns the messages that answer the calls.

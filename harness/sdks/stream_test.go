@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"testing"
 
 	"github.com/anthropics/anthropic-sdk-go"
@@ -204,22 +205,27 @@ func TestParseCallsNoticesAnUnfinishedAccumulator(t *testing.T) {
 // Proxies can send another chunk after the one that gives the reason for the end.
 func TestALateChunkDoesNotHideWhyAChatStreamEnded(t *testing.T) {
 	p := providers["chat"]
-	for _, c := range []struct {
-		reason, later string
-		drawn         []string
+	const second = `{"choices":[{"delta":{"tool_calls":[{"index":1,"id":"d","type":"function",` +
+		`"function":{"name":"draw","arguments":"{\"text\":\"dog\"}"}}]}}]}`
+	end := func(reason string) string { return `{"choices":[{"delta":{},"finish_reason":"` + reason + `"}]}` }
+	for name, c := range map[string]struct {
+		ending []string
+		drawn  []string
+		err    error
 	}{
-		{`"content_filter"`, `"stop"`, nil},
-		{`"stop"`, `"content_filter"`, nil},
-		{`"length"`, `"stop"`, nil},
-		{`"tool_calls"`, `null`, []string{"cat"}},
+		"filter, then stop":  {ending: []string{second, end("content_filter"), end("stop")}},
+		"limit, then filter": {ending: []string{second, end("length"), end("content_filter")}},
+		"limit, then stop":   {ending: []string{second, end("length"), end("stop")}, drawn: []string{"cat"}},
+		"stop, then limit":   {ending: []string{second, end("stop"), end("length")}, drawn: []string{"cat"}},
+		"no later reason":    {ending: []string{end("tool_calls"), end(""), `{"choices":[]}`}, drawn: []string{"cat"}},
+		"breaks in a call":   {ending: []string{end("tool_calls"), second}, err: io.ErrUnexpectedEOF},
+		"breaks in a text":   {ending: []string{end("tool_calls"), p.answer[0]}, err: io.ErrUnexpectedEOF},
 	} {
-		t.Run(c.reason+c.later, func(t *testing.T) {
-			end := func(reason string) string { return `{"choices":[{"delta":{},"finish_reason":` + reason + `}]}` }
-			events := []string{p.call[0], p.call[1], end(c.reason), end(c.later), `{"choices":[]}`}
+		t.Run(name, func(t *testing.T) {
 			tools, drawn := drawing(t)
-			url, _ := serve(t, eventStream(events), eventStream(p.answer))
+			url, _ := serve(t, eventStream(slices.Concat(p.call[:2], c.ending)), eventStream(p.answer))
 			_, err := p.stream(t.Context(), url, tools, func(string) {})
-			require.NoError(t, err)
+			require.ErrorIs(t, err, c.err)
 			assert.Equal(t, c.drawn, *drawn)
 		})
 	}
