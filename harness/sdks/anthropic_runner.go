@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"sync"
 
 	"github.com/anthropics/anthropic-sdk-go"
@@ -21,7 +22,8 @@ import (
 // a tool that ignores its context, does not shorten huge results, and keeps empty or repeated IDs. After
 // a refusal it runs no call, but leaves the message in its history: remove it before you ask again.
 // Calls before a fallback block do not run either, and only the SDK's fallback middleware removes them.
-// To continue after an error, such as a cancel, keep a [guardedRunner] and use its Messages.
+// When it reaches MaxIterations, it leaves the last calls unanswered. To continue after an error, such
+// as a cancel, use a [guardedRunner] and pass its Messages to a new one.
 func runAnthropicTools(ctx context.Context, client anthropic.Client, guard *adapter.Guard, tools []anthropic.BetaTool, params anthropic.BetaToolRunnerParams) (*anthropic.BetaMessage, error) {
 	return newGuardedRunner(client, guard, tools, params).run(ctx)
 }
@@ -44,7 +46,10 @@ func newGuardedRunner(client anthropic.Client, guard *adapter.Guard, tools []ant
 }
 
 func (runner guardedRunner) run(ctx context.Context) (*anthropic.BetaMessage, error) {
-	calls := new(runnerCalls)
+	if err := runner.Err(); err != nil { // it would run the calls of its last message again
+		return nil, fmt.Errorf("this runner has failed, so pass its Messages to a new one: %w", err)
+	}
+	calls := &runnerCalls{order: runner.guard.NewOrder()}
 	for {
 		// NextMessage runs the calls of the last message before it asks for the next one.
 		message, err := runner.NextMessage(context.WithValue(ctx, callsKey{}, calls))
@@ -62,6 +67,9 @@ func (runner guardedRunner) run(ctx context.Context) (*anthropic.BetaMessage, er
 // expect tells the guard the order of the calls in a message.
 func (runner guardedRunner) expect(message *anthropic.BetaMessage) *runnerCalls {
 	calls := &runnerCalls{order: runner.guard.NewOrder()}
+	if message.StopReason != anthropic.BetaStopReasonToolUse { // the runner runs and answers no call
+		return calls
+	}
 	for _, block := range message.Content {
 		switch block.Type {
 		case "fallback": // another model took over: the runner drops the calls so far

@@ -145,3 +145,61 @@ func TestToolRunnerKeepsResultsAfterAnEarlyCancel(t *testing.T) {
 		}
 	}
 }
+
+func TestDroppedResultsGoToTheirOwnCalls(t *testing.T) {
+	guard, err := adapter.New(adapter.Config{Rules: rules.Rules{"append": rules.WritesKey("list", "list")}})
+	require.NoError(t, err)
+	call := func(id, name, list string) string {
+		return fmt.Sprintf(`{"type":"tool_use","id":%q,"name":%q,"input":{"list":%q,"text":"x"}}`, id, name, list)
+	}
+	url, _ := serve(t, claudeCalls(
+		call("withdrawn", "append", "b"), `{"type":"fallback"}`, call("unknown", "missing", "a"),
+		call("unstarted", "append", "a"), call("first", "append", "b"), call("second", "append", "b")))
+	var params anthropic.BetaToolRunnerParams
+	params.Model, params.MaxTokens = "m", 100
+	tools := appender(new(sync.Map), func() {})
+	runner := newGuardedRunner(anthropicClient(url), guard, tools, params)
+	message, err := runner.NextMessage(t.Context())
+	require.NoError(t, err)
+
+	calls := runner.expect(message)
+	ctx := context.WithValue(t.Context(), callsKey{}, calls)
+	for range 2 { // the runner starts only these calls
+		_, err := guardedTool{tools[0]}.Execute(ctx, json.RawMessage(`{"list":"b","text":"x"}`))
+		require.NoError(t, err)
+	}
+	runner.answerDropped(calls)
+
+	var got []string
+	for _, block := range runner.Messages()[1].Content {
+		got = append(got, block.OfToolResult.ToolUseID+": "+block.OfToolResult.Content[0].OfText.Text)
+	}
+	assert.Equal(t, []string{"unknown: The call did not run.", "unstarted: The call did not run.", "first: x", "second: xx"}, got)
+}
+
+func TestAFailedRequestOfTheRunnerAddsNoResults(t *testing.T) {
+	guard, err := adapter.New(adapter.Config{})
+	require.NoError(t, err)
+	var params anthropic.BetaToolRunnerParams
+	params.Model, params.MaxTokens = "m", 100
+	calls := claudeCalls(appends("a", "1"))
+	for name, c := range map[string]struct {
+		reply          string
+		messages, runs int
+	}{
+		"after calls":   {reply: calls, messages: 2, runs: 1},
+		"after a pause": {reply: strings.Replace(calls, "tool_use", "pause_turn", 1), messages: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			url, _ := serve(t, c.reply, "no JSON")
+			runs := 0
+			runner := newGuardedRunner(anthropicClient(url), guard, appender(new(sync.Map), func() { runs++ }), params)
+			_, err := runner.run(t.Context())
+			require.Error(t, err)
+			_, err = runner.run(t.Context())
+			assert.ErrorContains(t, err, "pass its Messages to a new one")
+			assert.Len(t, runner.Messages(), c.messages)
+			assert.Equal(t, c.runs, runs)
+		})
+	}
+}
