@@ -141,8 +141,8 @@ func (a *answer) addReason(reason string) {
 	}
 }
 
-// earlyEnds are the reasons that servers are known to give for an incomplete message. [cutsOff]
-// would accept a placeholder too.
+// earlyEnds are the reasons that mean an incomplete message. [cutsOff] cannot replace this list,
+// because it is also true for every unknown reason, such as a placeholder.
 var earlyEnds = []string{"length", "max_tokens", "model_length", "error", "abort"}
 
 // keepWhole keeps the latest message of a stream, which usually repeats the calls of the one before.
