@@ -1,80 +1,101 @@
-// Package harness runs agents: it asks a model, runs the calls of its answer, and asks again with their results, until the
-// model is done.
+// Package harness runs agents. An agent asks a model, runs the calls in its answer, and asks again
+// with their results, until the model is done.
 //
 //	log, err := session.Open("log.jsonl")
 //	agent, err := harness.New(ctx, log, harness.Config{Model: model, Tools: tools})
 //	answer, err := agent.Ask(ctx, "Rename the package and run the tests.")
 //
-// A step is one request to the model and the calls of its answer. A turn is all steps until the model makes no more calls. The
-// calls of a step run as package tool describes: at the same time where that is safe, with results in the model's order.
+// A step is one request to the model, together with the calls in its answer. A turn consists of all
+// steps until the model makes no more calls. The calls of a step run as package tool describes:
+// they overlap where that is safe, and their results are in the model's order.
 //
-// Everything that happens is in the log of package session. To show what an agent does, follow the log.
+// The agent records everything that happens in a [session.Log]. To show what an agent is doing,
+// follow its log.
 //
-// A tool can have an agent of its own, with a log of its own: pass the context of the body to
-// [Agent.Ask]. Set MakesCalls in its [tool.Spec], so that the calls of that agent take their own
-// claims. Such a tool runs alone in its message, unless it also has a Classify that returns
-// [plan.Free]. Then several sub-agents work at the same time. A [Config.Domain] keeps their calls
-// apart where they conflict, but not in the model's order.
+// SERVICES.md, in the directory of this package, is the guide for a service with many users.
 //
-// An [exec.Group] in [Config.Options] bounds how many sub-agents work at once. Work that outlives
-// its call needs the context that [exec.Detach] returns. SERVICES.md, beside this package, is the
-// guide for a service with many users.
+// # Sub-agents
+//
+// A tool can run an agent of its own, which has its own log. Pass the context that the tool's
+// function receives to the sub-agent's [Agent.Ask]. Set MakesCalls in the tool's [tool.Spec], so
+// that the calls of the sub-agent take their own claims.
+//
+// Such a tool runs alone in its message, unless it also has a Classify that returns [plan.Free]. In
+// that case, several sub-agents work at the same time. A [Config.Domain] then keeps their
+// conflicting calls apart, but does not put them in the model's order.
+//
+// To limit how many sub-agents work at once, add an [exec.Group] to [Config.Options]. Work that
+// continues after its call has returned needs the context that [exec.Detach] returns.
 //
 // # Late approvals
 //
-// The pipeline's Approve function can return [tool.ErrPending] instead of waiting for a person.
-// That call and those that must follow it are postponed, the others finish, and [Agent.Ask] returns
-// an error that wraps ErrPending. The turn is now paused. It holds nothing, so the process can end.
-// [session.View.Questions] lists what it waits for. While it is paused:
+// Instead of waiting for a person, the Approve function of [Config.Pipeline] can return
+// [tool.ErrPending]. The call in question is then postponed, and so are the calls that must run
+// after it. The other calls finish, and [Agent.Ask] returns an error that wraps ErrPending.
 //
-//	Answer           goes on with the turn, in any process that has opened the log
+// The turn is now paused. A paused turn holds no resources, so the process can exit.
+// [session.View.Questions] lists the questions that the turn is waiting for. During the pause, the
+// agent behaves as follows:
+//
+//	Answer           continues the turn, in any process that has opened the log
 //	Ask, Cancel      cancel the turn: its questions are closed, and its postponed calls do not run
 //	Note             keeps a message for the next request, and leaves the questions open
 //	New, Continue    change nothing; Continue returns ErrPending
 //	Steer            returns ErrNoTurn
 //
-// Questions do not expire, and can be answered in any order. The call of an external tool
-// ([tool.Spec.External]) is a question too. If the turn ends while it is out, it is INTERRUPTED.
+// Questions do not expire, and can be answered in any order. A call of an external tool
+// ([tool.Spec.External]) is also a question, whose answer is the call's result. If the turn ends
+// after such a call was handed out and before its result has arrived, the call is INTERRUPTED.
 //
-// Only a paused turn outlives its process. If the process ends before the pause, or while it works
-// on an answer, the turn ends as after any crash, and its other questions are closed too.
+// Only a paused turn survives the end of its process. If the process exits before the turn has
+// paused, or while it is acting on an answer, the turn ends as it does after any crash. Its other
+// questions are then closed too.
 //
-// # A full context
+// # When the conversation is too long
 //
-// If the model returns [ErrTooLong], the agent shortens the conversation and asks again. It leaves
-// out old results, and if that is not enough, old steps. If the newest results take most of the
-// room, it leaves out their middle. A note stands in place of each part; nothing is summarized.
-// The instructions stay, and so does what a person has said: messages, refusals and their reasons.
+// If the model returns [ErrTooLong], the agent shortens the conversation and asks again. This is
+// called a cut. The agent first leaves out old results, and if that is not enough, whole old steps.
+// If the newest results take up most of the room, it leaves out the middle of those results. A note
+// replaces each part that is left out, and nothing is summarized. The instructions are kept, and so
+// is what a person has said: messages, refusals of calls, and the reasons for those refusals.
 //
-// Not every server says why it refuses. So the agent also tries shorter requests after an answer
-// that was cut off before it began, and after a refusal that package openai cannot explain. It
-// first repeats the whole request once, and keeps a cut only if the server then answers.
+// Each cut removes about half of what can be left out. Until the next cut, each request only
+// appends to the previous one, so the providers' caches keep working. A cut removes nothing from
+// the log, which gets a [session.Shortened] event for each cut.
 //
-// If a new message of the user does not fit even then, [Agent.Ask] returns ErrTooLong, and the
-// session can go on. A later turn tries the whole message again, in case the model has changed,
-// and then keeps only its first and last 1,000 bytes. Long messages that the model has answered
-// are shortened like that only if ErrTooLong or the Window shows that they leave no room even for a
-// short one. The reason of a refusal counts as a message here.
+// Not every server says why it rejects a request. So the agent also suspects the length if an
+// answer is cut off before it has begun, or if package openai cannot explain a rejection. In these
+// cases, the agent first repeats the whole request once, and then tries shorter ones. It keeps a
+// cut only if the server answers the shorter request.
 //
-// Each cut takes about half, and between cuts a request only grows at its end, so the caches of
-// providers keep working. The log keeps everything.
-// It has a [session.Shortened] event for each cut.
+// If a new message from the user does not fit even after all cuts, [Agent.Ask] returns ErrTooLong,
+// but the session can continue. A later turn tries the whole message again, in case the model has
+// changed. If it still does not fit, the agent keeps only its first and last 1,000 bytes. Long
+// messages that the model has already answered are shortened in this way only if they leave no room
+// even for a short new message, and only if ErrTooLong or [Config.Window] shows that. The reason
+// that a person gave for refusing a call is treated like a message here.
 //
-// Some servers, such as Ollama, cut the input without an error. Set [Config.Window] for them. If a
-// server counts far fewer tokens than were sent, the log gets a [session.Warned] event.
-// A Window also keeps room for the answer. Without one, a server may cut off an answer where the
-// context ends. That looks like any limit on the output, and can end the turn with [ErrCutOff].
+// Some servers, such as Ollama, truncate the input without reporting an error. Set [Config.Window]
+// for them. If a server counts far fewer tokens than were sent, the log gets a [session.Warned]
+// event.
+//
+// A Window also reserves room for the answer. Without one, a server may cut off an answer when the
+// model's context is full. That looks like any other limit on the output, and can end the turn with
+// [ErrCutOff].
 //
 // # After a crash
 //
-// [New] completes what an earlier process has left open. It runs no call again:
+// [New] completes what an earlier process has left open, without running any call again. The result
+// of a call depends on how far its body, the tool's function, had got:
 //
-//	the call had settled       its result stays, and is reviewed and shortened as usual
-//	its body had started       INTERRUPTED: it may have had an effect
-//	its body had not started   NOT_RUN
+//	it had returned       the result is kept, and is reviewed and shortened as usual
+//	it had started        INTERRUPTED: the call may have had an effect
+//	it had not started    NOT_RUN
 //
-// The result of an interrupted program lists the calls of it that are in the log, and how far each
-// has got. If the end of the log is damaged, every call without a result counts as INTERRUPTED.
+// If the interrupted call is a program that calls other tools, its result lists those of its calls
+// that are in the log, and how far each had got. If the end of the log is damaged, every call
+// without a result counts as INTERRUPTED.
 //
-// The next [Agent.Ask] tells the model about it. [Agent.Continue] does so without a new message.
+// The next [Agent.Ask] tells the model what has happened. [Agent.Continue] does the same without
+// adding a message from the user.
 package harness
