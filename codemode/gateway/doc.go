@@ -1,5 +1,5 @@
 // Package gateway offers the tools of several MCP servers as one MCP server, on which a model can
-// run programs. The command keywave mcp --config uses it:
+// also run programs that call those tools. The command "keywave mcp --config" uses it:
 //
 //	servers, err := mcp.ReadConfig("mcp.json")
 //	…
@@ -8,56 +8,72 @@
 //
 // # What a client sees
 //
-// The tool run_code, whose programs can call all tools that only read, according to the rules of package tool/rules and of the
-// operator. Each other tool is a tool of its own, so that the client asks for approval as usual. The tools in [Config.Allow] are
-// for programs too.
+// The client sees a tool named run_code, which runs a program. Programs can call all tools that
+// only read, according to the rules of package tool/rules and the rules that the operator has
+// configured. Every other tool is offered separately, so that the client asks for approval as
+// usual. To let programs call such a tool too, list it in [Config.Allow].
 //
-// A client does not see the calls of a program. Its permissions, hooks and approvals for single tools do not apply to them, only
-// those for run_code. That has no readOnlyHint, with which many clients do not ask.
+// The client does not see the calls that a program makes. So its permissions, hooks and approvals
+// for individual tools do not apply to those calls. Only the ones for run_code do. run_code has no
+// readOnlyHint, because many clients do not ask for approval of a tool with that hint.
 //
-// The servers get the client's roots, and the client their instructions. Outside of programs,
-// arguments, results and errors are passed on unchanged, and so are the members of progress that
-// the protocol defines.
+// The gateway passes the client's roots to the servers, and the servers' instructions to the
+// client. For calls outside of programs, it passes on arguments, results and errors unchanged, as
+// well as those fields of a progress notification that the protocol defines.
 //
 // Resources, prompts, completions, log messages, tasks, sampling and elicitation are not passed on.
 //
-// # Revisions
+// # Revisions of MCP
 //
 // The client and each server can use different revisions of MCP, from 2024-11-05 to 2026-07-28.
-// Only the last one allows structured results that are not objects. An older client gets such a
-// result as {"result": value}, and the tool without its output schema.
+// Only 2026-07-28 allows structured results that are not objects. An older client gets such a
+// result as {"result": value}, and sees the tool without its output schema.
 //
-// A server is connected on 2026-07-28 only if it refuses initialize or has no sessions. Any other
-// one can ask for roots at any time, which a client can answer only after initialize. With such a
-// server, a client with roots is made to fall back to initialize. If it is pinned to 2026-07-28, it
-// cannot connect. If it skips server/discover, that server gets no roots, and there is a warning.
+// The gateway uses 2026-07-28 with a server only if the server refuses the initialize request, or
+// has no sessions. With all other servers, it uses an older revision.
 //
-// A client on 2026-07-28 is asked for its roots by the answer input_required. The first call in
-// which a server asks for them therefore begins again. From then on, each call asks before it runs,
-// and calls run in the order of the client's repeats. The first program that can write has the same
-// effect, but asks before it runs.
+// # Roots and revision 2026-07-28
+//
+// A server on an older revision can ask for the client's roots at any time, but a client can answer
+// such a request only if it has connected with initialize. So if there is such a server and the
+// client has roots, the gateway refuses the client's server/discover request, to make it fall back
+// to initialize. A client that is pinned to 2026-07-28 then cannot connect. If the client skips
+// server/discover, that server gets no roots, and the gateway gives a warning.
+//
+// To get the roots of a client on 2026-07-28, the gateway answers a call with input_required, and
+// the client repeats the call with its roots. So the first call during which a server asks for
+// roots starts again from the beginning. From then on, the gateway asks for the roots before it
+// runs any call, and calls run in the order in which the client repeats them.
+//
+// The first program that is allowed to write also makes the gateway ask before every call. The
+// gateway asks before it runs that program, so the program does not run twice.
 //
 // # Which calls wait
 //
-// The calls of one client give the results of running them one by one. A tool without a rule runs
-// alone among them: a rule, trustHints or isolated makes it faster (see package tool/mcp). A
-// program waits for earlier calls that write, and later ones wait for it. With [Config.Allow], it
-// runs alone. An immediate tool waits for nothing.
+// The calls of one client give the same results as if they ran one by one. A tool without a rule
+// runs alone among those calls. To let it overlap others, give it a rule, or set trustHints or
+// isolated for its server (see package tool/mcp).
 //
-// Each client has server processes of its own. Package exec/machine keeps the conflicting calls of
-// all forms of keywave apart. For other clients, a tool without a rule holds up only
-// its own server, within its [mcp.Scope], and the local paths in its arguments, without the files
-// below them.
+// A program waits for earlier calls that write, and later calls that write wait for the program. If
+// [Config.Allow] lists any tools, every program runs alone. A tool whose rule says "immediate"
+// waits for nothing.
 //
-// That protects only single calls, even within a program. MCP.md in harness/cmd/keywave lists what
-// it does not protect.
+// Each client has server processes of its own, and package exec/machine keeps the conflicting calls
+// of different clients apart, whichever form of keywave they use. A call of a tool without a rule
+// makes other clients wait for only two things. One is the tool's own server, if they share it
+// according to its [mcp.Scope]. The other is the local paths in the call's arguments, but not the
+// files below those paths.
 //
-// A server may go on with a call after a cancel, a timeout or a lost connection. Unless the call
-// only reads, conflicting calls wait for its answer, at most 30 seconds or [mcp.Server.CancelWait].
+// That protects only single calls, even within a program, so another client can change a file
+// between two calls. MCP.md in harness/cmd/keywave lists what is not protected.
+//
+// A server may continue to work on a call after a cancel, a timeout or a lost connection. So unless
+// the call only reads, conflicting calls wait for the server's answer. They wait for at most 30
+// seconds, or for [mcp.Server.CancelWait] if that is set.
 //
 // # Limits
 //
-// MCP.md in harness/cmd/keywave has the limits. A call counts as running until the client has read
-// its result. With a [sdk.StdioTransport] or [sdk.IOTransport], bad input is treated as package
-// tool/mcp/relay describes.
+// MCP.md in harness/cmd/keywave lists the limits. For these limits, a call counts as running until
+// the client has read its result. With a [sdk.StdioTransport] or [sdk.IOTransport], bad input is
+// treated as package tool/mcp/relay describes.
 package gateway

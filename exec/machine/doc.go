@@ -9,74 +9,92 @@
 //
 // # Scopes
 //
-// An exclusive call does not say what it uses, but a build in one project should not stop the work
-// in all others. So a domain has a [Scope], usually the key of its directory.
+// An exclusive call, such as a build, does not say what it uses. But a build in one project should
+// not stop the work in all others. So each domain has a [Scope], which names what its exclusive
+// calls can change. The scope is usually the key of a directory. It stands for the tree at that
+// key, which is the directory with everything below it.
 //
-//   - Calls with equal scopes conflict as package plan says. An exclusive one runs alone there.
-//   - For other scopes, an exclusive call writes the trees of its own scope. So a directory and its
-//     subdirectory wait for each other, and unrelated directories do not. In the same way, a call
-//     that only reads and claims all files (the tree of the first name of a key in its scope) reads
-//     the trees of its scope. If such a call also has claims on particular keys, they count too.
-//   - All other claims count on the whole machine.
+// Calls with equal scopes conflict as package plan describes, so an exclusive call runs alone among
+// them. Between calls with different scopes, these rules apply:
 //
-// An exclusive call that changes something outside its scope is not kept apart from the calls
-// there.
+//   - An exclusive call counts as writing the trees of its own scope. So exclusive calls in a
+//     directory and in its subdirectory wait for each other, but those in unrelated directories do
+//     not.
+//   - A call that only reads, and that claims all files, counts as reading the trees of its own
+//     scope. "All files" means the tree at the first element of a key in the scope: for the scope
+//     "file/home/me/shop", it is plan.ReadsTree("file").
+//   - All other claims count on the whole machine. That includes any claims on particular keys that
+//     those two kinds of calls also have.
+//
+// If an exclusive call changes something outside its scope, it is not kept apart from the calls
+// that work there.
 //
 // # Projects
 //
-// With [Project], the scope is the git repository, so agents in two of its folders do not run git
-// at the same time. Two more rules keep projects from waiting for each other:
+// With [Project], the scope is the whole git repository, so agents in two of its directories do not
+// run git at the same time. Two more rules keep projects from waiting for each other.
 //
-//   - A project ends where a repository, worktree or submodule inside it begins. Its exclusive
-//     calls, and its reads of whole trees, do not conflict with what a Project in there does to its
-//     own files. Claims that name a path in the other project count as usual, and so does a
-//     declared write of a tree that contains it. A project never leaves out its own directory, even
-//     if that becomes a repository later.
-//   - A call from another scope that claims a tree above the project, such as a search of the
-//     parent directory, holds up the project only while it runs. While it waits, the project's
-//     calls pass it, so it may wait until all projects in that tree are idle at once.
+// First, a project ends where a repository, worktree or submodule inside it begins. The outer
+// project's exclusive calls, and its reads of whole trees, do not conflict with what an inner
+// Project does to its own files. Claims that name a path in the other project still count as usual,
+// and so does a declared write of a tree that contains the inner project. A project never excludes
+// its own working directory, even if that directory later becomes a repository.
+//
+// Second, a call from another scope may claim a tree above the project, as a search of the parent
+// directory does. Such a call blocks the project only while it runs. While it waits, the project's
+// calls overtake it, so it may have to wait until all projects in that tree are idle at once.
 //
 // # Waiting
 //
-// When a call waits for another process, its [exec.Block] names the call that runs there, even if
-// other waiting calls are in between. It has the tool, the argument "command" or "path", and the
-// directory. [Domain.Calls] lists all calls, and [MaxWait] limits the wait. The Block can be out
-// of date by 30 ms for each process that waits.
+// When a call waits for another process, its [exec.Block] describes the call that is running there,
+// even if other waiting calls are ahead in the queue. The description has that call's tool, its
+// argument "command" or "path", and its directory. It can be out of date by 30 ms for each waiting
+// process. [Domain.Calls] lists all calls, and [MaxWait] limits how long a call waits.
 //
-// If a process ends, however it does, the next call gets its claims in about 50 ms at most. If more
-// than five processes wait, that time is 10 ms for each of them. After a long wait, a call further
-// back can take up to a second to notice that the queue moves again.
+// If a process ends, in whatever way, its claims go to the next waiting call within about 50 ms.
+// If more than five processes are waiting, that takes up to 10 ms for each of them. After a long
+// wait, a call further back in the queue can take up to a second to notice that the queue is moving
+// again.
 //
-// A suspended process keeps the claims of its running calls, so leases are never lost. Its waiting
-// calls are passed after three seconds, and get their places back when it continues.
+// A suspended process keeps the claims of its running calls, so a running call never loses its
+// lease. After three seconds, other calls can overtake the waiting calls of that process. Those get
+// their places in the queue back when the process continues.
 //
 // # Processes that a call starts
 //
-// A call can start a program that uses the domain too, and wait for it. With the variables of
-// [Env], such a child waits neither for its parents nor for calls that are queued behind them. It
-// does wait for the running calls of other processes. If the children of two calls each need what
-// the other call holds, the later one gets an error.
+// A call can start a child process that also uses the domain, and wait for that child. If the child
+// has the variables of [Env], it waits neither for the calls of its parent processes, nor for calls
+// that are queued after those. It does wait for the running calls of other processes. If two calls
+// each start a child, and each child needs what the other call holds, the later child gets an
+// error.
 //
-// Packages tool/shell and tool/mcp set the variables. A program in between that clears the
-// environment must pass on KEYWAVE_PARENTS, or the child waits like any other process.
+// Packages tool/shell and tool/mcp set the variables. If a program between the parent and the child
+// clears the environment, it must pass on KEYWAVE_PARENTS, or the child waits like any other
+// process.
 //
 // # How it works
 //
-// A call writes its claims to a file in [StateDir], and holds a lock of the operating system on it.
-// Then it reads the other files, and runs if none is in its way. Of two calls that do this at once,
-// at least one sees the other. A call that has to wait leaves a file that keeps its place, and
-// looks again from time to time. Files last only as long as their calls. Those of a killed process
-// have no lock, and the next process removes them, also if they are damaged. If the file of a
-// running call is deleted or emptied, other processes no longer wait for that call. If it is
-// garbled, all of them do. A call whose file cannot be written fails, except with [Fallback].
+// A call writes its claims to a file in [StateDir], and holds an operating system lock on that
+// file. Then it reads the files of the other calls, and runs if none of them is in its way. If two
+// calls do this at once, at least one of them sees the other. A call that has to wait leaves a file
+// that keeps its place in the queue, and checks again from time to time.
 //
-// A process sets the time of its files every second, to show that it is not suspended. On Linux
-// with a local file system, a busy process learns of new files through inotify, so a call costs
-// about the same however many others wait. Elsewhere each call lists the directory.
+// A file lasts only as long as its call. The files of a killed process are no longer locked, so the
+// next process removes them, even if they are damaged. If the file of a running call is deleted or
+// emptied, other processes no longer wait for that call. If the file is garbled, all of them wait
+// for it. If a call's file cannot be written, the call fails, unless the domain has the option
+// [Fallback].
 //
-// All releases read each other's files and wait for each other. The calls of a release without
-// [Project] include nested repositories, and keep their places while suspended.
+// A process updates the modification time of its files every second, to show that it is not
+// suspended. On Linux with a local file system, a busy process learns of new files through inotify,
+// so a call costs about the same however many others are waiting. Elsewhere, each call lists the
+// directory.
 //
-// The order of the queue and the fencing tokens come from the system's clock. If that is set back,
-// calls of different processes can change places, but conflicting ones still never overlap.
+// Processes with different releases of keywave read each other's files, and wait for each other. In
+// a release that does not have [Project], a scope includes nested repositories, and waiting calls
+// keep their places while their process is suspended.
+//
+// The order of the queue and the fencing tokens ([exec.FencingToken]) come from the system's clock.
+// If the clock is set back, calls of different processes can change places in the queue, but
+// conflicting calls still never overlap.
 package machine

@@ -1,4 +1,6 @@
-// Package files has the tools that an agent needs to work on a source tree. Arguments in brackets are optional:
+// Package files provides the tools that an agent needs to work on a source tree. They work within
+// one directory, the root. These are the tools and their arguments, with the optional ones in
+// brackets:
 //
 //	read            path [offset] [limit] [column]
 //	write           path content [version]
@@ -12,102 +14,126 @@
 //
 // # Calls that overlap
 //
-// The calls of a message have the results, and leave the files, of running them one by one. Each call claims the trees at
-// its paths and the links on the way. A search also claims the ignore files above it. A call that moves a directory or a
-// link runs alone, because it can change what other paths mean. So does one that replaces or moves
-// a file with several hard links.
+// The calls of a message give the same results, and leave the same files, as if they ran one by
+// one. Each call claims its paths, everything below them, and the links that those paths pass
+// through. A search also claims the ignore files in the directories above its path.
 //
-// A call works at the place that it has claimed, also if another process replaces a link meanwhile. If a link takes the
-// place of a directory on the way, the call fails.
+// A call that moves a directory or a link runs alone, because it can change where other paths lead.
+// A call that replaces or moves a file with several hard links also runs alone.
+//
+// A call works on the file or directory that it has claimed, even if another process has replaced a
+// link in the meantime. If a directory in its path has been replaced with a link, the call fails.
 //
 // # Versions
 //
-// The tools remember which version of a file they have last read or written. A write or an edit fails if the file has
-// changed since, whoever has changed it: claims only order the calls of a message, and cannot know which text the model
-// has in mind. After a change by a tool of your own, the model must read the file again. After a restart,
-// [Workspace.Restore] brings the versions back. A version is a hash of all bytes of the file.
+// The version of a file is a hash of all its bytes. The tools remember which version they last read
+// or wrote, and a write or an edit fails if the file has changed since then, whoever changed it.
+// This check is needed because claims only order the calls of a message, and cannot know which text
+// the model has in mind. So if a tool of your own changes a file, the model must read the file
+// again. After a restart, [Workspace.Restore] brings the remembered versions back.
 //
 // A file that the tools have never read has no known version, so a write replaces it, whatever it
-// holds. If people or other agents work in the directory, call [Workspace.ProtectUnseen]. Edits then
-// rely on their text, and not on the version that was last read.
+// holds. If people or other agents work in the directory, call [Workspace.ProtectUnseen] to prevent
+// that. An edit then relies on finding its old text in the file, and not on the version that was
+// last read.
 //
-// Of two calls that change the same version, one fails, also if they are in different processes of
-// a machine. For the check and the replacement, a call locks the directory of the file (flock, or a
-// named object on Windows). It fails if another process holds that lock for 30 seconds. Editors and
-// shell commands take no such lock, so they can still change the file in that instant. So can other
-// machines, and any process on a file system without locks.
+// If two calls change the same version of a file, one of them fails, even if they run in different
+// processes on one machine. To ensure that, a call locks the file's directory while it checks the
+// version and replaces the file. It uses flock, or a named object on Windows, and fails if another
+// process holds that lock for 30 seconds. Editors and shell commands take no such lock, so they can
+// still change the file between the check and the replacement. So can other machines, and any
+// process on a file system without locks.
 //
 // # Text
 //
-// The tools read, search and change UTF-8, and UTF-16 and UTF-32 with a byte order mark (BOM). A
-// file keeps its encoding, its BOM and its line ends. In an edit, LF and CRLF match each other if
-// there is no exact match, and added lines get the ends that most lines have. An edit whose old and
-// new differ only in their line ends converts them. A CR alone does not end a line.
+// The tools can read, search and change UTF-8. They also handle UTF-16 and UTF-32, if the file has
+// a byte order mark (BOM). A file without the BOM of UTF-16 or UTF-32 counts as binary if it has a
+// zero byte in its first 64 KiB.
 //
-// In a legacy encoding such as Latin-1, a byte that is not UTF-8 is shown as U+FFFD and its two
-// hexadecimal digits. Edits take ASCII and these marks, and refuse other characters. Matching is by
-// bytes, so in Shift JIS, GBK and Big5, an ASCII character can match the second half of another one.
-// A file without the BOM of UTF-16 or UTF-32 is binary if it has a zero byte in its first 64 KiB.
+// A changed file keeps its encoding, its BOM and its line endings. If an edit finds no exact match,
+// LF and CRLF match each other. Added lines get the ending that most lines have. If the arguments
+// old and new differ only in their line endings, the edit converts those endings. A CR alone does
+// not end a line.
 //
-// The first line of a read names the lines that follow, also under a [tool.Budget], and the offset
-// and column at which the rest begins. A program gets the whole text, or all of the lines that it
-// asks for, or an error. Only if it names a column does it get a page, as the model does.
+// In a file with a legacy encoding such as Latin-1, each byte that is not valid UTF-8 is shown as
+// U+FFFD, followed by the byte's two hexadecimal digits. An edit of such a file accepts ASCII and
+// this notation, and refuses other characters. It compares bytes, so in Shift JIS, GBK and Big5, an
+// ASCII character can match the second byte of another character.
+//
+// # Reading long files
+//
+// The model reads a long file in pages. The first line of the result says which lines the page
+// contains, and at which offset and column the rest begins. That line is still correct if a
+// [tool.Budget] shortens the result.
+//
+// A program that calls read, as in package codemode, gets either all that it asks for (the whole
+// text, or all the requested lines) or an error. It gets a page, as the model does, only if it
+// passes the argument column.
 //
 // # Searches
 //
-// Results are in the order of a walk that sorts each directory by name. The directories before the
-// first wildcard of a glob are a path like any other: they can be absolute, ignored or links. Below
-// them, no link is followed. The glob of grep leaves files out if it begins with "!". An expression
-// that needs a line break is an error, as is a glob that finds nothing and has the syntax of
-// another program, such as *.txt,*.md.
+// The tools grep and glob return results in the order of a walk that sorts each directory by name.
+// Hidden files are searched too.
 //
-// Expressions are those of package regexp. Unlike in ripgrep, \w, \d, \s and \b know only ASCII.
-// Hidden files are searched.
+// In a glob pattern, the directories before the first wildcard are treated like any other path, so
+// they can be absolute, be ignored by git, or be links. Below those directories, no link is
+// followed. If the glob argument of grep begins with "!", it excludes the files that match. A glob
+// is an error if it finds nothing and uses the syntax of another program, such as *.txt,*.md.
 //
-// Searches skip what git ignores, and an empty result names what was skipped. The rules are those
-// of the nearest repository: each .gitignore from its top down, .git/info/exclude and the user's
-// core.excludesFile. Tracked files are never skipped. Letter case always counts. Outside of a
-// repository, or if that ignores the root itself, each .gitignore within the root counts.
+// Regular expressions have the syntax of package regexp. Unlike in ripgrep, \w, \d, \s and \b
+// recognize only ASCII. An expression that can match only with a line break is an error.
 //
-// To find the tracked files and the exclude files, a search runs git. Without git, the rules also
-// apply to tracked files. Ignore files outside of the root are read, but neither shown nor claimed.
+// Searches skip what git ignores, and an empty result says what was skipped. The rules are those of
+// the nearest repository: each .gitignore from the top of the repository down, .git/info/exclude,
+// and the user's core.excludesFile. Tracked files are never skipped, and the rules are always
+// case-sensitive. Outside a repository, or if the repository ignores the root itself, the rules are
+// those of the .gitignore files within the root.
+//
+// To find the tracked files and the exclude files, a search runs git. If git is not available, the
+// rules also apply to tracked files. Ignore files outside the root are read, but they are neither
+// shown nor claimed.
 //
 // # Limits
 //
-//   - read and grep take files of up to 16 GiB, and do not hold them in memory. Each read passes
-//     over the whole file once, for its version and its number of lines.
-//   - read returns 2,000 lines by default, at most 128 KiB, and 4 KiB of each line or 24 KiB from a
-//     column. A program gets up to 8 MiB.
-//   - write and edit take files of up to 64 MiB.
-//   - grep returns 200 lines and 400 bytes of each. It takes lines of under 64 MiB and expressions
-//     of up to 1 MiB, and uses up to 16 cores.
-//   - list and glob return 1,000 names. A glob has at most 1,000 bytes, and its braces give at most
-//     1,024 combinations.
-//   - An ignore file of more than 1 MiB is not followed, nor is a line of more than 4 KiB.
+//   - read and grep accept files of up to 16 GiB, and do not hold them in memory. Each read scans
+//     the whole file once, to find its version and its number of lines.
+//   - read returns 2,000 lines by default, and at most 128 KiB. It returns up to 4 KiB of each
+//     line, or up to 24 KiB if the call names a column to start at. A program gets up to 8 MiB.
+//   - write and edit accept files of up to 64 MiB.
+//   - grep returns up to 200 lines, and up to 400 bytes of each. It accepts lines of under 64 MiB
+//     and expressions of up to 1 MiB, and uses up to 16 cores.
+//   - list and glob return up to 1,000 names. A glob pattern can have at most 1,000 bytes, and its
+//     braces can expand to at most 1,024 combinations.
+//   - An ignore file of more than 1 MiB has no effect, nor has a line of more than 4 KiB in one.
 //
 // # Several machines
 //
-// A machine that shares a domain with others can lose the claims of a call, for example because it was suspended. From then
-// on, the call does not replace, move or remove anything. Package exec/line says what can still happen.
+// A machine that shares a domain with others can lose the claims of a call, for example because the
+// machine was suspended. From then on, the call does not replace, move or remove anything. Package
+// exec/line says what can still happen.
 //
-// # Files
+// # How files are accessed and replaced
 //
-// All access starts at an [os.Root], and no path and no link leads out of the directory. A file is
-// replaced as a whole, so its other hard links keep the old text. A process that is killed
-// meanwhile can leave a temporary file behind, .keywave-*.tmp.
+// All access goes through an [os.Root], so no path and no link can lead out of the root. A write or
+// an edit replaces the file as a whole, so other hard links to it keep the old text. If the process
+// is killed during the replacement, it can leave behind a temporary file named .keywave-*.tmp.
 //
-// The new file keeps the permissions, on Unix the owner, and on Linux and macOS the extended
-// attributes. On Unix, the result says which of these were lost, and whether there are other hard
-// links. Access control lists are kept only on Linux, and alternate data streams are not kept.
+// The new file keeps the permissions of the old one. On Unix it also keeps the owner, and on Linux
+// and macOS the extended attributes. On Unix, the result says if any of these could not be kept,
+// and whether the file has other hard links. Access control lists are kept only on Linux, and
+// alternate data streams are not kept.
 //
 // # Git repositories
 //
-// A git repository can name commands that git runs, for example at the next "git status" of the user. So the tools do not
-// change anything in a .git, whatever its spelling and whichever links lead there. They do not move or remove it, alone
-// or with the directory that contains it. Neither do they change a directory that git takes for a repository, because it
-// has HEAD, objects and refs, nor turn one into that. [AllowGit] allows all of this.
+// A git repository can name commands for git to run, for example when the user next types "git
+// status". So the tools change nothing in a .git, however its name is spelled and whichever links
+// lead there. They do not move or remove a .git, either by itself or with the directory that
+// contains it. Git also takes any directory with HEAD, objects and refs for a repository, so the
+// tools neither change such a directory nor turn another directory into one. [AllowGit] lifts all
+// of these restrictions.
 //
-// This does not cover files that run in other ways: a Makefile, a script or a test that the user starts later, the
-// settings of an editor, hooks and settings that the repository keeps outside of .git, or other version control systems.
-// Review what an agent has changed before you run it.
+// This protection does not cover files that are run in other ways. Examples are a Makefile, a
+// script or a test that the user starts later, the settings of an editor, hooks and settings that
+// the repository keeps outside .git, and the files of other version control systems. Review what an
+// agent has changed before you run it.
 package files

@@ -1,123 +1,155 @@
-// Package shell has a tool that runs bash commands, and says for each command what it reads. So commands that only read run
-// beside other calls, and need no approval:
+// Package shell provides a tool that runs bash commands. It analyzes each command to find out what
+// the command reads, so commands that only read can overlap other calls, and need no approval.
+// [New] returns the tool, and [Policy] decides whether a person must approve a command:
 //
 //	bash, err := shell.New(root)
 //	…
-//	Policy: func(ctx context.Context, c *tool.Invocation) (tool.Verdict, error) { return shell.Policy(root, c), nil },
+//	Policy: func(ctx context.Context, c *tool.Invocation) (tool.Verdict, error) {
+//		return shell.Policy(root, c), nil
+//	},
 //
-// [Allow] names other commands that need none, such as "go test".
+// The root is the directory in which commands start. Use [Allow] to name other commands that need
+// no approval, such as "go test".
+//
+// # How a command runs
+//
+// A command has no input and no terminal, and git opens no editor in it. It behaves as in an
+// ordinary bash, except that [Env] turns off pagers, CDPATH, BASH_ENV, TAR_OPTIONS, ripgrep's
+// configuration and git's log.showSignature. If it takes more than half a second, the tool reports
+// its last lines of output as progress, with [tool.Report].
+//
+// On Linux, the text of a command must be shorter than 128 KiB. On macOS, the limit is 1 MiB for
+// the command and the environment together.
 //
 // # Results
 //
-// An exit code is no failure of the call. The model reads it behind the output, of which the
-// first and the last 16 KiB are kept. Programs and hosts get the value
+// The model reads the output, of which the first and the last 16 KiB are kept. A nonzero exit code
+// follows the output, and does not make the call fail. The host, and programs that call the tool,
+// get a value such as
 //
 //	{"output": "FAIL\n", "exitCode": 1}
 //
-// with "timedOut" or "killedBackground" if they are true. The error of a cancelled command has
-// its output so far. A command that takes more than half a second reports its last lines with
-// [tool.Report]. It has no input and no terminal, and git opens no editor in it.
+// which also has "timedOut" or "killedBackground" if they are true. If a command is cancelled, the
+// error contains its output so far. If a command or its background jobs were killed, the call
+// counts as failed for [tool.Pipeline.SkipDependents].
 //
-// The model reads the output as it was printed, with two exceptions that apply only if they save
-// more than 1 KiB. A note then says so. The value has the same text only if the output is longer
-// than 32 KiB.
+// The model reads the output as it was printed, unless condensing it saves more than 1 KiB. In that
+// case, the model reads the condensed output, with a note that says so. The value has the condensed
+// output only if the original is longer than 32 KiB. Condensing looks at the first and the last
+// 2 MiB of the output, and makes these changes:
 //
-//   - Colour codes are left out.
-//   - Of a line that is redrawn 10 times or more, the last frame is kept. If its frames only end with
-//     CR, they can also be the rows of a file. Such a line stays whole unless the output is too long,
-//     and then keeps up to 4 KiB of each end. From other lines, an output that is too long also
-//     loses the frames that the command has overwritten with spaces, and those of bars in lower rows.
+//   - Colour codes are removed.
+//   - If a line is redrawn 10 times or more, as a progress bar is, only its last frame is kept.
+//   - If the frames of such a line merely end with a carriage return (CR), they could also be the
+//     rows of a file. That line therefore stays whole, unless the output is too long for a result.
+//     Then up to 4 KiB are kept from each end of the line.
+//   - If the output is too long, the other lines also lose frames that the command has overwritten
+//     with spaces, and the frames of progress bars that it has drawn below the current row.
 //
-// Both are looked for in the first and the last 2 MiB.
+// # Which commands count as reads
 //
-// Linux takes commands of less than 128 KiB, and macOS of 1 MiB with the environment.
+// The package parses a command, and follows its expansions, branches, loops and changes of
+// directory. It has a table of programs that only read. A command may overlap other calls if all
+// its programs are in that table, if the table knows all their options and arguments, and if the
+// command writes to nothing but /dev/null.
 //
-// A command that was killed, or whose background jobs were, counts as failed for
-// [tool.Pipeline.SkipDependents]. Commands answer as in an ordinary bash, except that [Env] turns
-// off pagers, CDPATH, BASH_ENV, TAR_OPTIONS, ripgrep's configuration and git's log.showSignature.
+// Every other command runs alone. That includes commands with an unknown program or option, with a
+// variable in place of a program's name, or with functions, eval or background jobs. Builds and
+// tests run alone too, unless the host declares them with [Overlap].
 //
-// # What is proven to read
+// The analysis also covers the commands that timeout, nice, env, xargs and find -exec run. If an
+// option comes after an operand, GNU programs take it as an option and BSD programs as an operand,
+// so the analysis allows for both.
 //
-// A command is parsed, and its expansions, branches, loops and changes of directory are followed. It overlaps other calls if
-// every program in it is in the table of programs that only read, with options and arguments that the table knows, and if
-// it writes nothing but /dev/null. Everything else runs alone: unknown programs and options, a variable as a command,
-// functions, eval, background jobs. So do builds and tests, unless the host declares them with [Overlap].
-//
-// The commands that timeout, nice, env, xargs and find -exec run are followed too. An option
-// behind an operand counts both as an option, as in GNU, and as an operand, as in BSD.
-//
-// Some commands overlap other reads, and [Policy] still asks about them:
+// Some commands may overlap other reads, but [Policy] still asks for approval:
 //
 //	git ls-files | xargs wc -l    a name in the input can lead out of the root
-//	find . -exec wc -l {} +       so can a link; with -type f there is no question
-//	ps aux                        the arguments of other processes can contain keys
+//	find . -exec wc -l {} +       a link can lead out of the root; with -type f, it is allowed
+//	ps aux                        the arguments of other processes can contain secrets
 //
 // # Git
 //
-// A reading git command claims the nearest repository. [Policy] asks about git config, which reads
-// the home directory, unless it has --local or gets a setting such as user.name. If the repository
-// begins above the root, Policy allows only commands that show no files from outside of the root:
+// A git command that only reads claims the nearest repository. If that repository begins above the
+// root, [Policy] allows only commands that show no files from outside the root:
 //
 //	git log --oneline, git branch, git grep x    allowed
 //	git status ., git diff HEAD -- src           allowed
-//	git status, git diff, git show HEAD:a        asked about, unless a rule of Allow names them
+//	git status, git diff, git show HEAD:a        need approval, unless a rule of Allow names them
 //
-// Policy asks about git remote -v if url.insteadOf is set, because that often adds a token to URLs.
+// Policy asks for approval of git config, because it reads the settings in the home directory. The
+// exceptions are git config --local, and a query for a harmless setting such as user.name. Policy
+// also asks about git remote -v if url.insteadOf is set, because that often adds a token to URLs.
 //
-// git diff counts as a read although it can refresh the file times that the index caches. That
-// changes nothing that is staged, but a listing of .git at the same moment can show index.lock.
+// git diff counts as a read, although it can refresh the file times that are cached in the index.
+// That changes nothing that is staged, but a call that lists .git at the same moment can see
+// index.lock.
 //
 // # When an earlier call changes the files
 //
-// A command claims the links and directories that its classification has looked at. It also
-// claims what it would read in the root after a safe call has created or removed a file or a
-// directory, or has removed a link:
+// A command is classified while earlier calls can still change the files. So it claims the links
+// and directories that its analysis has looked at. It also claims whatever it would read in the
+// root if a safe call (one that does not run alone) first created or removed a file or a directory,
+// or removed a link:
 //
 //	cd d && cat a    claims d and d/a
 //	cd d; cat a      claims the whole root, because cat also runs if d is gone
 //	cat d/*.go       claims d with everything in it
-//	sed -n p *       runs alone, without a question: a new file named -i would make it write
+//	sed -n p *       needs no approval, but runs alone: a new file named -i would make it write
 //
-// A call that makes or moves a link must be exclusive, as such commands are. See package keys.
+// These claims do not allow for new links. So any call that makes or moves a link must be
+// exclusive, as the shell commands that do so are. See package tool/keys.
 //
 // # When a command ends
 //
-// At its timeout or a cancel, a command gets SIGTERM, and SIGKILL two seconds later. What it
-// leaves in the background is killed when it ends, because that would run without claims. It is
-// killed at once if its lease is lost or the host is killed. If the host is only stopped, see
-// [LeaseTime]. A program can still outlive the lease
+// If a command times out or is cancelled, it gets SIGTERM, and SIGKILL two seconds later. When a
+// command ends, whatever it has left in the background is killed, because that would run without
+// claims.
 //
-//   - if the whole machine or container is suspended, until the host has noticed that.
-//   - if the host is stopped when its lease has not been renewed for half of the lease time,
-//     or at the instant at which it starts the command.
-//   - if it runs elsewhere or as another user (docker, ssh, sudo), or in a session of its own.
-//   - if it begins a process group, as timeout does, on other systems than Linux and macOS. On
-//     macOS, that happens only if the host is killed or stopped after the program's parent has ended.
-//   - on Windows, while the host is suspended.
+// A call's hold on its claims is called its lease. A command is killed at once if its lease is
+// lost, or if the host is killed. For a host that is only stopped, as by Ctrl+Z, see [LeaseTime].
+// A program that a command has started can still outlive the lease in these cases:
+//
+//   - The whole machine or container is suspended. The program then runs until the host has noticed
+//     that.
+//   - The host is stopped at a time when its lease has not been renewed for half of the lease time,
+//     or at the very instant at which it starts the command.
+//   - The program runs elsewhere or as another user (docker, ssh, sudo), or in a Unix session of
+//     its own.
+//   - The program starts a new process group, as timeout does, and the system is not Linux. On
+//     macOS, it survives only if the host is killed or stopped after the program's parent has
+//     ended.
+//   - On Windows, the host is suspended.
 //
 // # Windows
 //
-// [New] takes the bash on the PATH, except for that of WSL, or else the one of Git for Windows. A
-// command and its programs are in a job object, and are killed without the two seconds.
+// [New] uses the bash on the PATH, unless that is the bash of WSL. Otherwise it uses the bash of
+// Git for Windows. A command and its programs run in a job object, and are killed at once, without
+// the two seconds of grace.
 //
-// The paths /c/a, C:/a and 'C:\a' are one file. A command runs alone and is asked about if it has
-// another path that begins with a slash, such as /tmp/a, or a pattern that is absolute or contains
-// quotes or variables. Symbolic links and junctions are followed. The files with which MSYS2 can
-// imitate links are not, and neither is its habit of opening a.exe if there is no file a.
+// The paths /c/a, C:/a and 'C:\a' name the same file. A command runs alone and needs approval if it
+// has any other path that begins with a slash, such as /tmp/a. The same goes for a command with a
+// pattern that is absolute, or that contains quotes or variables.
 //
-// # What it relies on
+// The analysis follows symbolic links and junctions. It does not follow the files with which MSYS2
+// can imitate links, and does not know that MSYS2 opens a.exe if there is no file named a.
 //
-// The answer holds in the environment of this process with [Env], and with bash -p. It is no
-// sandbox, and trusts the machine:
+// # What the analysis relies on
+//
+// A classification is valid for a command that runs with bash -p, in the environment of this
+// process plus the variables of [Env]. The package is not a sandbox. It trusts the machine, and
+// relies on the following:
 //
 //   - PATH leads to the usual programs, and not to files that the agent writes.
-//   - The settings of git name no program that writes. Git runs those for external diffs, text conversion, filters
-//     and the hook post-index-change. In a
-//     partial clone, git also fetches objects that it lacks.
-//   - A search through a directory can follow links that lead out of the root, if its options say so. [Policy] asks about it.
+//   - Git's settings name no program that writes. Git runs programs from its settings for external
+//     diffs, text conversion, filters and the hook post-index-change. In a partial clone, git also
+//     fetches the objects that it lacks.
 //   - Other processes do not change links while a command runs.
 //
-// Claims cover names and contents. They do not cover times, the unsorted order of a directory, the
-// line for ".." in ls -la, or the list of processes. Neither do they cover the other entries of a
-// directory above the root when ls lists it without -R, so that ls .. waits for no other project.
+// A search through a directory can follow links that lead out of the root, if its options say so.
+// [Policy] asks for approval of such a search.
+//
+// Claims cover the names and contents of files. They do not cover file times, the order of an
+// unsorted directory listing, the line for ".." in ls -la, or the list of processes. If ls lists a
+// directory above the root without -R, the claims do not cover the other entries of that directory
+// either. That is so that "ls .." does not wait for other projects.
 package shell

@@ -14,10 +14,12 @@
 //		}, notesTools) // func(*notes) ([]*tool.Tool, error)
 //	}
 //
-// Check runs a message three times, each time on a fresh world: one call after another, in the
-// opposite order as far as the claims allow it, and concurrently as far as they allow it. The
-// results and the final states must be equal. If they are not, the test fails with a short message
-// that shows the difference, and proposes a claim:
+// A [World] describes the state that the tools work on, and its Digest returns that state as text.
+// Check makes up messages, which are lists of calls, and runs each message three times, each time
+// in a fresh world. The calls first run one after another. Then they run in reverse order, and
+// finally concurrently, in both cases as far as their claims allow. The results and the final
+// states must be equal. If they are not, the test fails with a short report that shows the
+// difference, and proposes a claim:
 //
 //	call 1: move {"from":"b","to":"a"}, which claims: write b
 //	call 2: read {"name":"a"}, which claims: read a
@@ -33,54 +35,64 @@
 // # What it tries
 //
 //  1. It runs the examples. For a tool without one, it makes up arguments from the tool's schema.
-//  2. It runs up to 80 variations for each tool. They add or omit optional arguments, spell a
-//     value differently, or replace it with a similar one from the other examples, from their
-//     results or from the state. A test without any examples keeps to its Words and Values.
-//  3. It fits arguments together, with up to 4,000 calls for a tool. If another id gives an
-//     error, it tries the values that stand near that id in the state or in results, such as the
-//     items of an order, and goes on while the error changes. Lists are cut to one item for this.
-//  4. It tries pairs of these calls that may overlap, within the budget of [World.Pairs]. The calls
-//     that leave the lowest and the highest value of a number, such as a balance, are paired with
-//     those that name its record.
+//  2. It runs up to 80 variations for each tool. A variation adds or omits optional arguments,
+//     spells a value differently, or replaces a value with a similar one from the other examples,
+//     from their results or from the state. A test without any examples takes its values from
+//     [World.Words] and [World.Values] instead.
+//  3. It searches for arguments that are valid only together, such as an order and one of its
+//     items, with up to 4,000 calls for each tool. If changing an ID causes an error, it changes
+//     the other arguments to values that appear near the new ID in the state or in results. It
+//     continues as long as the error changes. In this step, lists are shortened to one item.
+//  4. It takes pairs of these calls that may overlap, and tests as many as [World.Pairs] allows.
+//     For a number in the state, such as a balance, it also finds the calls that leave the number
+//     lowest and highest, and pairs them with the calls that name the number's record.
 //  5. For each tool that changes the state, it runs up to 8 calls concurrently, 20 times. The
-//     bodies start at the same instant, and yield the processor whenever they use their context.
-//     That finds stores that do not survive concurrent use, such as one file for all records.
-//  6. It tries random messages of 2 to 8 calls. Only this step depends on rapid's seed.
+//     calls start at the same instant, and yield the processor whenever they use their context.
+//     That finds stores that are not safe for concurrent use, such as one file for all records.
+//  6. It tries random messages of 2 to 8 calls. Only this step depends on the seed of rapid, the
+//     property-testing library that Check uses.
 //
-// If an example succeeds only after earlier ones, such as a sign-in, all this is repeated in worlds
-// that start after those examples. A report then begins with them. Check recognizes a refused call
-// by its error. If your tools refuse with an ordinary result, let the fresh world start signed in.
+// If an example succeeds only after earlier ones, such as a sign-in, all these steps are repeated
+// in worlds in which those earlier examples have already run. A report from such a world lists them
+// first. Check recognizes a refused call by its error. So if your tools refuse a call by returning
+// an ordinary result, let the fresh world start signed in.
 //
 // # What it can miss
 //
 // A passing test can still miss a mistake. To catch an undeclared access when it happens, also call
 // exec.CheckClaims in your storage layer. That check has a gap of its own: it cannot see what a
-// database does by itself, through foreign keys, cascades, unique columns or generated ids.
+// database does by itself, through foreign keys, cascades, unique columns or generated IDs.
 //
-// A mistake stays hidden if no call reaches it. If cancelling an order refunds a gift card, the
-// fresh world needs an order that was paid with one. It must also be small: the variations of an
-// argument reach some dozens of records, and 64 at most. Effects that are neither in a result nor in
-// the digest, such as a sent mail, are not compared.
+// A mistake stays hidden if no call reaches it. For example, if cancelling an order refunds a gift
+// card, the fresh world needs an order that was paid with one. The world must also be small,
+// because the variations of an argument reach only some dozens of records, and 64 at most. Effects
+// that appear neither in a result nor in the digest, such as a sent email, are not compared.
 //
-// A case needs an example of its own if it takes a value that is in neither the state nor a result:
-// an amount that crosses a limit, a choice that only an argument's description lists, or a list of
-// several items that fit. So does one with three arguments that must fit, if the tool gives the same
-// error for each.
+// Check is unlikely to reach the following cases by itself, so add an example for each of them:
 //
-// A state that takes several calls to reach, such as two cancelled orders, is seldom tried unless an
-// example needs it. Put such records into the fresh world. A special record needs an example that
-// reads it if its name is a long number or several words and looks unlike the others.
+//   - A call that needs a value that appears neither in the state nor in a result. That can be an
+//     amount that crosses a limit, a choice that only the argument's description lists, or a list
+//     of several items that are valid together.
+//   - A call with three arguments that must be valid together, if the tool gives the same error
+//     whichever of them is wrong.
+//   - A special record whose name is a long number or several words, and looks unlike the names of
+//     the other records. Add an example that reads this record.
 //
-// These can escape both the test and its log:
+// If it takes several calls to reach a state, such as one with two cancelled orders, Check seldom
+// tries that state unless an example needs it. Put such records into the fresh world.
 //
-//   - a read that changes the result only for some values, especially if the arguments do not name
-//     the record that is read, or if its id is a plain word or number;
-//   - an insert whose new id is a plain word;
-//   - the order of a listing, if the digest sorts what the tool returns unsorted.
+// The test's log, which go test -v shows, points out some gaps in the search. But the following can
+// be missed without any hint in the log:
+//
+//   - an undeclared read that changes the result only for some values, especially if the arguments
+//     do not name the record that is read, or if that record's ID is a plain word or number;
+//   - an insert whose new ID is a plain word;
+//   - the order of a listing, if the tool returns it unsorted but the digest sorts it.
 //
 // Some calls give the same results in either order, and go wrong only if they overlap at the wrong
-// instant. If that instant is a few instructions long, finding it takes luck. Run the test with
-// -race too.
+// instant. If that instant is only a few instructions long, finding it takes luck. So also run the
+// test with -race.
 //
-// A tool that claims too much passes, because it costs only time. See [World.HintWideClaims].
+// A tool that claims too much passes the test, because that costs only time. To look for such
+// tools, see [World.HintWideClaims].
 package tooltest
