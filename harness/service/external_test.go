@@ -142,6 +142,18 @@ func TestAResultCanBePostedAgainAfterACrash(t *testing.T) {
 	})
 }
 
+func TestASecondAnswerAfterACrashDoesNotReplaceTheStoredResult(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		open := s.pause("print 1")
+		_, err := s.diesAfter(1).Answer(t.Context(), "chat", open[0], printed)
+		require.Error(t, err)
+		jammed := tool.Answer{Result: new(tool.Text("jammed"))}
+		m, err := s.process().Answer(t.Context(), "chat", open[0], jammed)
+		require.NoError(t, err)
+		assert.Equal(t, []string{"printed"}, outcomes(m))
+	})
+}
+
 func TestAResultThatCannotBeKeptAfterACrashIsAnError(t *testing.T) {
 	inShop(t, func(t *testing.T, s *shop) {
 		question, svc := s.crashWhileOut(), s.process()

@@ -147,3 +147,19 @@ func TestExternalToolsAndTheirExamplesAreSkipped(t *testing.T) {
 	tooltest.Check(log, small, withPrinter)
 	assert.Contains(t, log.text, "skipped external tools, whose work is done elsewhere: print\n")
 }
+
+func TestAMistakeInAToolThatEndsTheTurnIsFound(t *testing.T) {
+	text := failure(t, func(n *notes) (*tool.Tool, error) {
+		return tool.New(tool.Spec[writeArgs, string]{
+			Name:     "submit",
+			EndsTurn: true,
+			Classify: func(writeArgs) (plan.Call, error) { return plan.Free(), nil },
+			Run: func(_ context.Context, in writeArgs) (string, error) {
+				n.set(in.Name, in.Text)
+				return "done", nil
+			},
+		})
+	})
+	assert.Contains(t, text, "One of them claims too little.")
+	assert.Contains(t, text, "submit")
+}
