@@ -58,13 +58,17 @@ func TestGitShowsNothingFromOutsideUnasked(t *testing.T) {
 		return runCommand(t, t.Context(), root, arguments{Command: command}).Text()
 	}
 	hash := show("git rev-parse HEAD:top")[:8]
-	for _, command := range []string{
+	revealing := []string{
 		"git config --list", "git config test.token", "git config --get-regexp .", "git status",
 		"git status -v .", "git diff", "git diff HEAD --", "git log -p", "git log -L1,1:../top",
 		"git show HEAD:top -- .", "git show " + hash + " -- .", "git grep S " + hash,
 		"git grep --no-index S -- :/", "git ls-files -o ':(top)'", "git diff -- . ..",
-		"git log -p --author . ", "echo HEAD:top | git cat-file --batch", "timeout 60 git show",
-	} {
+		"git log -p --author . ", "echo HEAD:top | git cat-file --batch", "env git show",
+	}
+	if _, err := exec.LookPath("timeout"); err == nil { // macOS has none
+		revealing = append(revealing, "timeout 60 git show")
+	}
+	for _, command := range revealing {
 		assert.Contains(t, show(command), "SECRET", command)
 		assert.True(t, asks(t, root, command), command)
 	}

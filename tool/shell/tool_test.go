@@ -49,12 +49,12 @@ func TestShell(t *testing.T) {
 	root := newRoot(t)
 	t.Setenv("BASH_FUNC_cat%%", "() { echo a function of the environment; }")
 	for command, want := range map[string]string{
-		"cat a":                           "1\n2\n3\n",
-		"ls missing 2>&1 | wc -l; exit 3": "1\n\n[exit code 3]",
-		"echo out; echo err >&2":          "out\nerr\n",
-		"true":                            "[no output]",
-		"false":                           "[exit code 1]",
-		"cat":                             "[no output]", // standard input is empty
+		"cat a":                               "1\n2\n3\n",
+		"ls missing 2>&1 | grep -c ^; exit 3": "1\n\n[exit code 3]",
+		"echo out; echo err >&2":              "out\nerr\n",
+		"true":                                "[no output]",
+		"false":                               "[exit code 1]",
+		"cat":                                 "[no output]", // standard input is empty
 		"git config core.fsmonitor; echo $GIT_OPTIONAL_LOCKS": "false\n0\n",
 	} {
 		r := runCommand(t, t.Context(), root, arguments{Command: command})
