@@ -4,6 +4,8 @@ FUZZTIME ?= 1000x
 PKG ?= ./plan
 # Property tests draw the same cases in every run. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
+# make ci also tests with this toolchain, which the go command downloads.
+NEWEST_GO = go1.27.3
 
 .PHONY: run test bench ci vet vet-modules race exhaustive fuzz peers servers sdks browser postgres postgres-long mutants
 
@@ -50,9 +52,11 @@ race:                ## the tests under the race detector, without package plan,
 # The other tests of this package run programs for minutes, most of it in the engine, which has no goroutines.
 RACES = TestHostIsKilled|TestConformance/^process$$/^(abort|call_answers_are_not_mixed_up)$$
 
+# Go's cache does not notice a variable that a package reads before its tests begin. So every
+# target that selects tests with a variable has -count=1, or runs benchmarks, which are never cached.
 exhaustive:          ## the tests that take long, in full size
 	@test "$$(uname)" != Linux || command -v strace >/dev/null || { apt-get update && apt-get install -y strace; }
-	KEYWAVE_EXHAUSTIVE=1 $(GO) test -vet=off -timeout 10m $$(grep -rl --include='*_test.go' KEYWAVE_EXHAUSTIVE . | xargs -n1 dirname | sort -u)
+	KEYWAVE_EXHAUSTIVE=1 $(GO) test -vet=off -count=1 -timeout 10m $$(grep -rl --include='*_test.go' KEYWAVE_EXHAUSTIVE . | xargs -n1 dirname | sort -u)
 
 fuzz:                ## every fuzz target for a short while
 	@set -e; grep -rl --include='*_test.go' '^func Fuzz' . | xargs -n1 dirname | sort -u | while read -r pkg; do \
@@ -90,7 +94,7 @@ postgres:            ## several machines on PostgreSQL, some of which fail; the 
 	$(GO) -C harness/postgres test -vet=off -parallel 4 -timeout 10m ./...
 
 postgres-long:       ## the same, with faults for 10 minutes in each test
-	KEYWAVE_FAULTS=10m $(GO) -C harness/postgres test -vet=off -timeout 1h -v -run 'TestHolders|TestSession' .
+	KEYWAVE_FAULTS=10m $(GO) -C harness/postgres test -vet=off -count=1 -timeout 1h -v -run 'TestHolders|TestSession' .
 
 # Subpackages are left out, because their tests with processes take long. The timeout follows from
 # the first run of the tests, so that must not come from the cache.

@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat 485cfb800dcb06b2a374c01cc7d68050b919eaa2 $(MODULES)
+	.ci/compat 8b2857d2c7ef6139e36e1d4fc7bea026c508b289 $(MODULES)

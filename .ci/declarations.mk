@@ -17,4 +17,4 @@ declarations:        ## how often tooltest finds each planted mistake, and that 
 
 checkrules:          ## the example that checks rules against a published MCP server
 	@set -e; dir=$$(.ci/npm @modelcontextprotocol/server-memory@2026.8.31); \
-	MEMORY_SERVER="$$dir/node_modules/.bin/mcp-server-memory" $(GO) test -vet=off -timeout 5m -v ./tool/examples/checkrules
+	MEMORY_SERVER="$$dir/node_modules/.bin/mcp-server-memory" $(GO) test -vet=off -count=1 -timeout 5m -v ./tool/examples/checkrules

@@ -13,7 +13,7 @@ frameworks:          ## the adapters in their real frameworks, OpenTelemetry and
 
 frameworks-newest:   ## the same tests with a recent version, where an adapter requires an older one
 	$(call newest,kwmcpgo,github.com/mark3labs/mcp-go@v1.10.0)
-	export GOTOOLCHAIN=go1.27.3+auto; $(call newest,kwfantasy,charm.land/fantasy@v0.48.0)
+	export GOTOOLCHAIN=$(NEWEST_GO)+auto; $(call newest,kwfantasy,charm.land/fantasy@v0.48.0)
 
 frameworks-race:     ## the same tests under the race detector, which compiles every framework again; not part of ci
 	@set -e; for dir in $(FRAMEWORKS); do $(GO) -C $$dir test -race -short -vet=off -timeout 5m ./...; done

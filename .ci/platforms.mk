@@ -1,5 +1,5 @@
-.PHONY: windows archives dist vet-systems 32bit unprivileged anycase
-ci: vet-systems 32bit unprivileged windows archives
+.PHONY: windows archives dist vet-systems newest-go 32bit unprivileged anycase
+ci: vet-systems newest-go 32bit unprivileged windows archives
 
 # The packages that touch files, processes or the console.
 WINDOWS_PACKAGES = ./tool/files ./tool/shell ./tool/keys ./tool/rules ./tool/internal/group ./tool/mcp/... \
@@ -11,6 +11,9 @@ windows:             ## the short tests for Windows, under Wine, with a real bas
 vet-systems:         ## vet for Windows and macOS, with the tests
 	GOOS=windows GOARCH=amd64 $(GO) vet ./...
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./...
+
+newest-go:           ## the short tests with the newest release of Go
+	GOTOOLCHAIN=$(NEWEST_GO) $(GO) test -short -vet=off -p 4 -timeout 10m ./...
 
 32bit:               ## the core where an int has 32 bits
 	GOARCH=386 $(GO) test -short -vet=off -timeout 5m ./plan ./exec ./tool
