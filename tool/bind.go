@@ -37,6 +37,11 @@ func (c *Invocation) bind(tools Tools, repair bool) {
 	var misfit *json.UnmarshalTypeError
 	if errors.As(err, &misfit) { // such as an integer that is too large
 		err = fmt.Errorf("/%s: %s does not fit %v", strings.ReplaceAll(misfit.Field, ".", "/"), misfit.Value, misfit.Type)
+		// Since Go 1.27, other errors come wrapped in this one, such as that for bad base64.
+		cause := errors.Unwrap(misfit)
+		if cause != nil {
+			err = fmt.Errorf("%w: %w", err, cause)
+		}
 	}
 	if err != nil {
 		c.problems = []string{clip.Shorten(fmt.Sprint(err), 400)}

@@ -28,7 +28,7 @@ var samples = []any{
 
 var (
 	scalarTypes = typesOf(false, "", 0, int8(0), int64(0), uint8(0), uint32(0), uint64(0),
-		float32(0), 0.0, time.Second, level(0))
+		float32(0), 0.0, time.Second, level(0), urgency(0))
 	keyTypes  = typesOf("", 0, uint8(0), netip.Addr{}, colour(0))
 	leafTypes = slices.Concat(scalarTypes, typesOf(samples...), typesOf([]byte{}, blob{}, []level{},
 		filter{}, link{}, forest{}, struct{}{}), []reflect.Type{reflect.TypeFor[any]()})
@@ -77,8 +77,9 @@ func drawStruct(t *rapid.T, depth int) reflect.Type {
 		} else {
 			f.Type = drawType(t, depth)
 		}
-		names := []string{"", "", name, strings.ToLower(name), "é " + name, "not'valid", "-"}
-		options := []string{"", ",omitempty", ",omitzero", ",string", ",omitempty,string"}
+		names := []string{"", "", name, strings.ToLower(name), "é " + name, "-",
+			name + "'s", "€" + name, "'" + name + "'"} // Go 1.26 and 1.27 read these differently
+		options := []string{"", ",omitempty", ",omitzero", ",string", ",omitempty,string", ",embed", ",string "}
 		tag := rapid.SampledFrom(names).Draw(t, "name") + rapid.SampledFrom(options).Draw(t, "options")
 		f.Tag = reflect.StructTag(fmt.Sprintf("json:%q", tag))
 		fields = append(fields, f)
@@ -155,7 +156,7 @@ func TestWhatEncodingJSONWritesIsAValidCall(t *testing.T) {
 		typ := drawStruct(t, 3)
 		parameters, output, check, err := tool.SchemasOf(typ)
 		if err != nil { // no other type that is drawn may be refused
-			require.Regexp(t, `colour is text already|have the JSON name "-"`, err.Error())
+			require.Regexp(t, `colour is text already|have the JSON name "-"|"embed" is supported only`, err.Error())
 			return
 		}
 		for _, nils := range []bool{false, true, true} {

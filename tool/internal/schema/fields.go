@@ -1,11 +1,11 @@
 package schema
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
 	"reflect"
-	"regexp"
 	"slices"
-	"strings"
 )
 
 // A field is a field of a struct as package encoding/json sees it. Its Index starts at the
@@ -22,6 +22,9 @@ type field struct {
 
 	// unsettable says that the way to the field has a pointer which a decoder cannot allocate.
 	unsettable bool
+
+	// unsupported says why no schema can describe the field, or is nil.
+	unsupported error
 }
 
 // jsonFields returns the fields that encoding/json reads and writes for a struct, in its order.
@@ -76,34 +79,33 @@ func rivalsFor(name string, fields []field) []field {
 	return untagged
 }
 
-// validTagName matches the names that encoding/json takes from a tag. It ignores others.
-var validTagName = regexp.MustCompile(`^[\pL\p{Nd}!#$%&()*+\-./:;<=>?@\[\]^_{|}~ ]+$`)
-
 // declaredFields returns the fields of the struct in parent, and the structs that it embeds.
 func declaredFields(parent field) (own, embedded []field) {
 	for declared := range pointee(parent.Type).Fields() {
-		tag := declared.Tag.Get("json")
-		embedsStruct := declared.Anonymous && pointee(declared.Type).Kind() == reflect.Struct
-		if tag == "-" || !declared.IsExported() && !embedsStruct {
+		written := declared.Tag.Get("json")
+		isStruct := pointee(declared.Type).Kind() == reflect.Struct
+		embedsStruct := declared.Anonymous && isStruct
+		if written == "-" || !declared.IsExported() && !embedsStruct {
 			continue
 		}
-		name, rest, _ := strings.Cut(tag, ",")
-		options := strings.Split(rest, ",")
+		tag := parseJSONTag(written)
 		isPointer := declared.Type.Kind() == reflect.Pointer
 		f := field{
 			StructField: declared,
 			name:        declared.Name,
-			tagged:      validTagName.MatchString(name),
-			omits:       slices.Contains(options, "omitempty") || slices.Contains(options, "omitzero"),
-			quoted:      slices.Contains(options, "string") && isScalar(pointee(declared.Type)),
+			tagged:      tag.name != "",
+			omits:       tag.omits,
+			quoted:      tag.quoted && isScalar(pointee(declared.Type)),
 			pointer:     parent.pointer,
 			unsettable:  parent.unsettable || isPointer && !declared.IsExported(),
+			unsupported: unsupportedOption(tag, pointee(declared.Type)),
 		}
 		f.Index = slices.Concat(parent.Index, declared.Index)
 		if f.tagged {
-			f.name = name
+			f.name = tag.name
 		}
-		if f.tagged || !embedsStruct {
+		flattened := embedsStruct && !f.tagged || tag.embed && isStruct
+		if !flattened {
 			own = append(own, f)
 			continue
 		}
@@ -113,6 +115,21 @@ func declaredFields(parent field) (own, embedded []field) {
 		embedded = append(embedded, f)
 	}
 	return own, embedded
+}
+
+// unsupportedOption returns an error if a field of type t would not get its arguments with this tag.
+func unsupportedOption(tag jsonTag, t reflect.Type) error {
+	isStringMap := t.Kind() == reflect.Map && t.Key().Kind() == reflect.String
+	takesUnknownMembers := isStringMap || t == reflect.TypeFor[json.RawMessage]()
+	switch {
+	case tag.hasFormat:
+		return errors.New(`encoding/json refuses the option "format": ` +
+			`remove it, or use a type with an UnmarshalText method`)
+	case tag.embed && takesUnknownMembers:
+		return errors.New(`the option "embed" is supported only for a struct: ` +
+			`replace it with a name for the field`)
+	}
+	return nil
 }
 
 // pointee returns T for *T, and any other type as it is.

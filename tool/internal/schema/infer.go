@@ -1,7 +1,6 @@
 package schema
 
 import (
-	"encoding"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -224,6 +223,8 @@ func (n *inference) object(t reflect.Type) (*infer.Schema, error) {
 // property describes a field, and reports whether it is required.
 func (n *inference) property(f field) (s *infer.Schema, required bool, err error) {
 	switch {
+	case f.unsupported != nil:
+		return nil, false, f.unsupported
 	case f.unsettable && n.purpose != forOutput:
 		return nil, false, errors.New("JSON cannot fill an embedded pointer to an unexported struct: embed its value")
 	case f.quoted:
@@ -304,20 +305,4 @@ func canBeNil(t reflect.Type) bool {
 
 func hasPrefix(index, prefix []int) bool {
 	return len(index) >= len(prefix) && slices.Equal(index[:len(prefix)], prefix)
-}
-
-// custom reports whether a type has a JSON encoding of its own.
-func custom(t reflect.Type, input bool) bool {
-	if input {
-		return reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]())
-	}
-	return t.Implements(reflect.TypeFor[json.Marshaler]())
-}
-
-// isText reports whether a type reads or writes itself as text.
-func isText(t reflect.Type, input bool) bool {
-	if input {
-		return reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]())
-	}
-	return t.Implements(reflect.TypeFor[encoding.TextMarshaler]())
 }
