@@ -197,7 +197,7 @@ func (p *parser) end(reason string) error {
 // complete lists why a response ends that is complete. After any other reason, its last call can be cut off.
 var complete = []string{
 	"complete", "completed", "end_turn", "eos", "eos_token", "function_call", "pause_turn", "STOP", "stop", "stop_sequence",
-	"tool_calls", "tool_use",
+	"tool_call", "tool_calls", "tool_use",
 }
 
 // failed matches the reasons of responses that have failed, are not finished, or were filtered.
@@ -206,7 +206,7 @@ var failed = regexp.MustCompile(`(?i)fail|error|malformed|unexpected|missing|too
 
 // withdrawal matches the reasons and error codes of a refusal or a content filter.
 var withdrawal = regexp.MustCompile(`(?i)filter|safety|refusal|guardrail|recitation|blocklist|` +
-	`prohibited|spii|armor|escalation|sensitive|policy|invalid_prompt`)
+	`prohibited|spii|armor|escalation|sensitive|policy|invalid_prompt|schema_enforcement`)
 
 // own reads keywave's own form. It refuses unknown names, because with a misspelt name the arguments would be missing.
 func (p *parser) own(calls jsontext.Value) error {

@@ -241,6 +241,8 @@ func TestParseCallsMarksEveryCallOfAWithdrawnResponse(t *testing.T) {
 	for _, c := range []struct{ form, withdrawn, limit string }{
 		{`{"role":"assistant","stop_reason":%q,"content":` + twice(`{"type":"tool_use","name":"a","input":{}}`) + `}`,
 			"refusal", "max_tokens"},
+		{`{"role":"assistant","stop_reason":%q,"content":` + twice(`{"type":"tool_use","name":"a","input":{}}`) + `}`,
+			"schema_enforcement_failed", "model_context_window_exceeded"},
 		{`{"choices":[{"finish_reason":%q,"message":` + chat + `}]}`, "content_filter", "length"},
 		{`{"choices":[{"finish_reason":%q,"message":` + chat + `}]}`, "sensitive", "length"},
 		{`{"choices":[{"finish_reason":"error","error":{"code":%q},"message":` + chat + `}]}`, "content_filter", "timeout"},
@@ -265,6 +267,13 @@ func TestParseCallsMarksEveryCallOfAWithdrawnResponse(t *testing.T) {
 			assert.True(t, calls[1].CutOff, reason)
 		}
 	}
+}
+
+func TestParseCallsTakesToolCallInTheSingularAsComplete(t *testing.T) {
+	calls, err := tool.ParseCalls([]byte(`{"choices":[{"finish_reason":"tool_call",
+		"message":{"tool_calls":[{"id":"1","function":{"name":"a","arguments":"{}"}}]}}]}`))
+	require.NoError(t, err)
+	assert.Equal(t, []tool.Call{{ID: "1", Name: "a", Arguments: "{}"}}, calls)
 }
 
 func TestParseCallsLeavesOutCallsBeforeAFallback(t *testing.T) {
