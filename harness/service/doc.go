@@ -57,8 +57,10 @@
 //
 // A read or a write that fails is repeated for 15 seconds, with pauses that grow to 2 seconds. If the
 // start of a call cannot be stored by then, no more calls start. A request tries to store its results
-// for 5 minutes, even beyond its deadline. A request that finds an expired lease gives them up to
-// 4 seconds to arrive, unless its own deadline is too near. After that, it takes the other for dead.
+// for 5 minutes, even beyond its deadline. A request that finds an expired lease gives those results
+// 4 seconds to arrive, and then takes the other request for dead. Unless it has seen a read fail, it
+// waits for at most three quarters of its own time. So a timeout of less than 3 seconds can turn
+// finished results into [tool.Interrupted]. [Service.Questions] changes nothing, and does not wait.
 //
 // # The stored form
 //

@@ -32,7 +32,7 @@ func (s *Service) requestOf(ctx context.Context) *request {
 // serve loads a conversation and calls work, which can acquire it.
 func (s *Service) serve(ctx context.Context, conversation string, work func(context.Context, *request) (Message, error)) (Message, error) {
 	for {
-		r, err := s.load(ctx, conversation)
+		r, err := s.load(ctx, conversation, mayTakeOver)
 		if err != nil {
 			return Message{}, err
 		}
@@ -48,8 +48,16 @@ func (s *Service) serve(ctx context.Context, conversation string, work func(cont
 	}
 }
 
+// An intent says what a request may do with the conversation that it loads.
+type intent int
+
+const (
+	onlyReads   intent = iota
+	mayTakeOver        // it may end the message of a request whose lease is over
+)
+
 // load returns a request for a conversation, as soon as no other request holds its lease.
-func (s *Service) load(ctx context.Context, conversation string) (*request, error) {
+func (s *Service) load(ctx context.Context, conversation string, intends intent) (*request, error) {
 	k, err := s.keyOf(ctx, conversation)
 	if err != nil {
 		return nil, err
@@ -60,12 +68,14 @@ func (s *Service) load(ctx context.Context, conversation string) (*request, erro
 			return nil, errors.New("a tool or a hook cannot use its own conversation, which waits for it")
 		}
 	}
-	readableSince := time.Now()
+	takeOverAt := time.Now().Add(patience(ctx))
 	for ctx.Err() == nil {
 		err := retry(ctx, leaseTime, func() (err error) {
 			r.state, r.version, err = r.read(ctx)
 			if err != nil {
-				readableSince = time.Now()
+				// There is an outage, so the other request is probably alive. It gets the full
+				// time, even if this request reaches its deadline first and must be repeated.
+				takeOverAt = time.Now().Add(resultsTime)
 			}
 			return err
 		})
@@ -73,12 +83,17 @@ func (s *Service) load(ctx context.Context, conversation string) (*request, erro
 			return nil, err
 		}
 		leaseIsOver := time.Now().After(r.state.LeasedUntil)
-		if leaseIsOver && !r.state.mayStillGetResults(ctx, readableSince) {
+		awaitsResults := intends == mayTakeOver && r.state.mayStillGetResults(takeOverAt)
+		if leaseIsOver && !awaitsResults {
 			r.grants = hooks.NewGrants(r.state.Always)
 			return r, nil
 		}
+		pause := pollInterval
+		if leaseIsOver { // a whole interval could use up the time that is left for taking over
+			pause = min(pause, time.Until(takeOverAt))
+		}
 		select {
-		case <-time.After(pollInterval):
+		case <-time.After(pause):
 		case <-ctx.Done():
 		}
 	}
@@ -88,15 +103,23 @@ func (s *Service) load(ctx context.Context, conversation string) (*request, erro
 // mayStillGetResults reports whether the request whose lease is over may be alive, and about to store
 // its results. After an outage, it can be pausing between two attempts. To take over during that pause
 // would replace the results of finished calls with INTERRUPTED.
-func (s *state) mayStillGetResults(ctx context.Context, readableSince time.Time) bool {
-	// The outage can have lasted for one pause beyond the last read that has failed.
-	enough := readableSince.Add(2 * maxPause)
-	deadline, hasDeadline := ctx.Deadline()
-	if hasDeadline && deadline.Before(enough.Add(maxPause)) { // it would never get to take over
-		return false
-	}
+func (s *state) mayStillGetResults(takeOverAt time.Time) bool {
 	hasGivenUp := time.Since(s.LeasedUntil) > outageTime
-	return !hasGivenUp && time.Now().Before(enough)
+	return !hasGivenUp && time.Now().Before(takeOverAt)
+}
+
+// resultsTime is how long such results can take. An outage can last for one pause beyond the last
+// read that has failed, and the other request can then be at the start of a pause of its own.
+const resultsTime = 2 * maxPause
+
+// patience returns how long a request that has seen no outage waits for such results. It keeps a
+// quarter of its time for taking over, or a client with a short timeout could never do so.
+func patience(ctx context.Context) time.Duration {
+	deadline, hasDeadline := ctx.Deadline()
+	if !hasDeadline {
+		return resultsTime
+	}
+	return min(resultsTime, time.Until(deadline)/4*3)
 }
 
 // keyOf returns the key of a conversation in the tenant of ctx.

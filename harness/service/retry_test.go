@@ -82,17 +82,57 @@ func TestResultsAreNotOvertakenAfterAnOutage(t *testing.T) {
 	}
 }
 
-func TestNobodyWaitsForResultsThatCannotComeInTime(t *testing.T) {
-	for _, c := range []struct{ age, timeout time.Duration }{{time.Hour, time.Minute}, {time.Minute, time.Second}} {
+// The client asks again a second after each error.
+func TestAShortTimeoutLosesNoResultsAfterAnOutage(t *testing.T) {
+	for _, timeout := range []time.Duration{3 * time.Second, 5 * time.Second} {
+		for length := 20 * time.Second; length < 28*time.Second; length += 430 * time.Millisecond {
+			inShop(t, func(t *testing.T, s *shop) {
+				down := outage{s.store, time.Now().Add(time.Second), time.Now().Add(length)}
+				go func() { _, _ = s.processOn(down).Run(t.Context(), "chat", calls("close 2")) }()
+				var m service.Message
+				for err := errOutage; err != nil; {
+					time.Sleep(time.Second)
+					ctx, cancel := context.WithTimeout(t.Context(), timeout)
+					m, err = s.processOn(down).Last(ctx, "chat")
+					cancel()
+				}
+				assert.Equal(t, []string{"close 2"}, outcomes(m), "timeout %v, outage %v", timeout, length)
+				time.Sleep(time.Minute)
+			})
+		}
+	}
+}
+
+func (s *shop) plantExpiredLease(age time.Duration) {
+	expired := time.Now().Add(-age).Format(time.RFC3339)
+	s.plant(fmt.Appendf(nil, `{"format":"keywave-conversation/1","leasedUntil":%q}`, expired))
+}
+
+func TestTheWaitForADeadRequestLeavesTimeToTakeOver(t *testing.T) {
+	for _, c := range []struct{ age, timeout, waits time.Duration }{
+		{time.Hour, time.Minute, 0}, // even a living request would have given up
+		{time.Minute, time.Minute, 4 * time.Second},
+		{time.Minute, time.Second, 750 * time.Millisecond},
+		{time.Minute, 80 * time.Millisecond, 60 * time.Millisecond},
+	} {
 		inShop(t, func(t *testing.T, s *shop) {
-			s.plant(fmt.Appendf(nil, `{"format":"keywave-conversation/1","leasedUntil":%q}`,
-				time.Now().Add(-c.age).Format(time.RFC3339)))
+			s.plantExpiredLease(c.age)
 			ctx, cancel := context.WithTimeout(t.Context(), c.timeout)
 			defer cancel()
 			start := time.Now()
 			_, err := s.process().Last(ctx, "chat")
 			assert.NoError(t, err)
-			assert.Zero(t, time.Since(start))
+			assert.Equal(t, c.waits, time.Since(start))
 		})
 	}
+}
+
+func TestQuestionsDoNotWaitForADeadRequest(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		s.plantExpiredLease(time.Minute)
+		start := time.Now()
+		_, err := s.process().Questions(t.Context(), "chat")
+		assert.NoError(t, err)
+		assert.Zero(t, time.Since(start))
+	})
 }

@@ -119,7 +119,7 @@ func (s *Service) Run(ctx context.Context, conversation string, calls []tool.Cal
 // raise further questions, and "always" can make others needless, so read them again after each.
 // If there is none, [Service.Last] has the results.
 func (s *Service) Questions(ctx context.Context, conversation string) ([]Question, error) {
-	r, err := s.load(ctx, conversation)
+	r, err := s.load(ctx, conversation, onlyReads)
 	if err != nil {
 		return nil, err
 	}
