@@ -15,8 +15,21 @@ import (
 
 var errGivenUp = errors.New("the run has ended")
 
-// A graphKey finds the flag that says that the graph around a node has ended early.
+// A graphKey finds the innermost graphRun around a node.
 type graphKey struct{}
+
+// A graphRun is one run of a graph. After a cancel, the outer graph of an agent can end, and tell
+// the host, before the graph with the tools has called its error callback.
+type graphRun struct {
+	outer *graphRun
+	ended atomic.Bool // early
+}
+
+// graphRunIn returns the innermost run, or nil.
+func graphRunIn(ctx context.Context) *graphRun {
+	run, _ := ctx.Value(graphKey{}).(*graphRun)
+	return run
+}
 
 func isGraph(info *callbacks.RunInfo) bool {
 	if info == nil {
@@ -30,7 +43,7 @@ func watchGraph(ctx context.Context, info *callbacks.RunInfo) context.Context {
 	if !isGraph(info) {
 		return ctx
 	}
-	return context.WithValue(ctx, graphKey{}, new(atomic.Bool))
+	return context.WithValue(ctx, graphKey{}, &graphRun{outer: graphRunIn(ctx)})
 }
 
 func onStreamStart(ctx context.Context, info *callbacks.RunInfo, in *schema.StreamReader[callbacks.CallbackInput]) context.Context {
@@ -39,14 +52,18 @@ func onStreamStart(ctx context.Context, info *callbacks.RunInfo, in *schema.Stre
 }
 
 func onError(ctx context.Context, info *callbacks.RunInfo, _ error) context.Context {
-	ended, watched := ctx.Value(graphKey{}).(*atomic.Bool)
-	if watched && isGraph(info) {
-		ended.Store(true)
+	run := graphRunIn(ctx)
+	if run != nil && isGraph(info) {
+		run.ended.Store(true)
 	}
 	return ctx
 }
 
 func (m *message) isGivenUp(ctx context.Context) bool {
-	ended, watched := ctx.Value(graphKey{}).(*atomic.Bool)
-	return m.panicked.Load() || watched && ended.Load()
+	for run := graphRunIn(ctx); run != nil; run = run.outer {
+		if run.ended.Load() {
+			return true
+		}
+	}
+	return m.panicked.Load()
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/cloudwego/eino/adk"
+	"github.com/cloudwego/eino/callbacks"
 	"github.com/cloudwego/eino/components/tool/utils"
 	"github.com/cloudwego/eino/compose"
 
@@ -44,7 +45,15 @@ func TestQueuedCallsDoNotStartAfterACancel(t *testing.T) {
 		conf.Tools = append(conf.Tools, edit)
 		handler := kweino.Install(guard, conf)
 		runner := adk.NewRunner(ctx, adk.RunnerConfig{Agent: newAgent(t, "agent", &script{calls: calls}, conf)})
-		events := runner.Query(ctx, "go", adk.WithCallbacks(handler), cancellable)
+		// eino does not wait for the error callback of the agent's inner graph, which can come late.
+		delay := func(ctx context.Context, info *callbacks.RunInfo, _ error) context.Context {
+			if info.Component == compose.ComponentOfGraph {
+				<-t.Context().Done()
+			}
+			return ctx
+		}
+		slow := callbacks.NewHandlerBuilder().OnErrorFn(delay).Build()
+		events := runner.Query(ctx, "go", adk.WithCallbacks(slow, handler), cancellable)
 		var err error
 		for e, ok := events.Next(); ok; e, ok = events.Next() {
 			err = errors.Join(err, e.Err)

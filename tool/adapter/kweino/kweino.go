@@ -23,7 +23,8 @@
 // When a tool interrupts, later calls that conflict with it interrupt too, with [Held] as their
 // info. They need no answer. After the resume they run in order, and their tools see a first call.
 //
-// After adk.CancelImmediate or a panic of a tool, the calls that have not started never start.
+// After a panic of a tool, the calls that have not started never start. The same holds after
+// adk.CancelImmediate, from the moment at which the run reports its error.
 //
 // Calls with equal names and arguments can get each other's results if their ids are equal too, or
 // after a resume of a graph that does not give the node its message again, as eino's agents do. The
@@ -132,7 +133,9 @@ func (n *node) enter(ctx context.Context, in *compose.ToolInput) (context.Contex
 	ctx = context.WithValue(ctx, messageKey{}, nil) // a sub-agent has messages of its own
 	call := adapter.Call{ID: in.CallID, Name: n.name(in.Name), Arguments: in.Arguments}
 	facts := hint.Facts{Validate: func() error { return n.checkArguments(ctx, call) }}
-	inner, leave, err := m.enter(hint.With(ctx, facts), n, call)
+	// A call that has started continues when the run ends, and so do the graphs that it runs.
+	detached := context.WithValue(ctx, graphKey{}, nil)
+	inner, leave, err := m.enter(hint.With(detached, facts), n, call)
 	if err == nil && m.isGivenUp(ctx) {
 		leave(errGivenUp)
 		// It becomes a result, because an error could hide the one that has ended the run.
