@@ -10,10 +10,11 @@
 //		return work[i](ctx)
 //	})
 //
-// Like an errgroup, [Run] stops at the first error. For the tool calls of a model, use package tool
-// instead, where a failed call does not stop the others. Package tool takes the same options.
+// Like an errgroup, [Run] stops at the first error, and then returns no results. The tool calls of
+// a model each need a result, whatever happens. Run those with [Each] if you have a tool type of
+// your own, and otherwise with package tool. All three take the same options.
 //
-// Most hosts need only Run and the options [In], [Limit], [Admit] and [GracePeriod]. The types
+// Most hosts need only Each and the options [In], [Limit], [Admit] and [GracePeriod]. The types
 // [Lane], [Job] and [Gate] are for authors of frameworks and adapters.
 //
 // # Several conversations
@@ -29,7 +30,7 @@
 //
 // Three options limit how many calls run at once. [Limit] applies to one run, and [Shared] to all
 // runs that share a semaphore. [Group] applies to the calls of certain tools, so it works with
-// package tool but has no effect on the calls of [Run].
+// package tool but has no effect on the calls of [Run] and [Each].
 //
 // # Nested calls and sub-agents
 //
@@ -46,9 +47,9 @@
 //
 // What a call uses can depend on something that an earlier call changes, such as the target of a
 // symbolic link, or the customer to whom an order belongs. For this reason, a [Job] is asked for
-// its claims again before it starts, and before a later call overtakes it. Package tool does the
-// same. The results are then those of running the calls one by one, provided that each look-up
-// follows two rules:
+// its claims again before it starts, and before a later call overtakes it. [Each] and package tool
+// do the same. The results are then those of running the calls one by one, provided that each
+// look-up follows two rules:
 //
 //  1. Claim everything that the look-up reads, such as the link as well as its target.
 //  2. If a call that is not exclusive can change the answer, claim every possible answer.
@@ -57,10 +58,12 @@
 // make it exclusive. Examples are calls that create a link, move an order to another customer, or
 // replace tools.
 //
+// None of this helps with [Run], which takes fixed claims and cannot ask for them again.
+//
 // # Lanes and gates
 //
-// Run and package tool are built on a [Lane], which accepts calls at any time. Each call is a [Job]
-// that goes through these stages:
+// Run, Each and package tool are built on a [Lane], which accepts calls at any time. A call is a
+// [Job] that goes through these stages:
 //
 //	Submit → Classify → admission → Prepare → Approve → claims, permits → Run → Settled → Commit
 //

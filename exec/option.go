@@ -15,7 +15,7 @@ import (
 // DefaultLimit is the [Limit] of a lane that has none.
 const DefaultLimit = 8
 
-// An Option configures a [Lane], a [Run] or a [Gate].
+// An Option configures a [Lane], a [Run], an [Each] or a [Gate].
 type Option func(*options) error
 
 type options struct {
@@ -116,9 +116,9 @@ func Shared(permits *semaphore.Weighted) Option {
 //
 //	searches := exec.Group(semaphore.NewWeighted(3), "web_search", "news_search")
 //
-// Group has no effect on the calls of [Run], because they have no tool names. Use [Shared] to limit
-// those. The calls of package tool have names, and a [Job] of your own needs a method Tool()
-// string. A tool can be in only one group.
+// Group has no effect on the calls of [Run] and [Each], because they have no tool names. Use
+// [Shared] to limit those. The calls of package tool have names, and a [Job] of your own needs a
+// method Tool() string. A tool can be in only one group.
 //
 // A call that waits for its group does not use up the [Limit]. So other calls can keep overtaking
 // it while both the group and the limit are full.

@@ -41,5 +41,6 @@
 //
 // A new link can lead a path anywhere, which no claim covers. A call that makes or moves a link,
 // or moves or copies a directory that can contain one, must therefore be exclusive: do not
-// classify it with [Root.Writes]. The calls behind it are classified again when it has settled.
+// classify it with [Root.Writes]. The calls after it are classified again when it has settled.
+// Package tool and exec.Each do that, but exec.Run takes fixed claims, and cannot.
 package keys
