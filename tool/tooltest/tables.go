@@ -28,9 +28,9 @@ import (
 // be enough to tell the rows apart. If they are not, pass the name of a view that leaves the value
 // out.
 //
-// Tables works with SQLite and PostgreSQL. Each name is quoted as a single identifier, so spell it
-// as the database stores it, which in PostgreSQL is usually in lower case. For a table in another
-// schema, set the connection's search_path.
+// Tables works with SQLite and PostgreSQL. It quotes each name, so spell the name as the database
+// stores it, which in PostgreSQL is usually in lower case. A name can begin with a schema and a dot,
+// as in auth.users. Only if a table has that dot in its own name, Tables reads that table instead.
 func Tables(db *sql.DB, names ...string) (string, error) {
 	if db == nil || len(names) == 0 {
 		return "", errors.New("tooltest.Tables needs a database and the name of at least one table")
@@ -70,12 +70,27 @@ func byName(rows []row) map[string]json.RawMessage {
 	return named
 }
 
-func readTable(db *sql.DB, name string) ([]row, error) {
+// selectAll queries the table with this very name, or else takes the first dot for the end of a schema.
+func selectAll(db *sql.DB, name string) (*sql.Rows, error) {
 	if name == "" || strings.ContainsRune(name, 0) { // a driver would end the query at the NUL
 		return nil, errors.New("that is not the name of a table")
 	}
-	quoted := `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
-	rows, err := db.Query("SELECT * FROM " + quoted)
+	rows, err := db.Query("SELECT * FROM " + quoteIdentifier(name))
+	schema, table, hasDot := strings.Cut(name, ".")
+	if err == nil || !hasDot {
+		return rows, err
+	}
+	rows, schemaErr := db.Query("SELECT * FROM " + quoteIdentifier(schema) + "." + quoteIdentifier(table))
+	if schemaErr != nil {
+		return nil, fmt.Errorf("%w; as a table in the schema %q: %w", err, schema, schemaErr)
+	}
+	return rows, nil
+}
+
+func quoteIdentifier(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
+
+func readTable(db *sql.DB, name string) ([]row, error) {
+	rows, err := selectAll(db, name)
 	if err != nil {
 		return nil, err
 	}
