@@ -25,7 +25,7 @@ func (u urgency) MarshalJSONTo(e *jsontext.Encoder) error {
 
 func (u *urgency) UnmarshalJSONFrom(d *jsontext.Decoder) error {
 	token, err := d.ReadToken()
-	if err != nil {
+	if err != nil || token.Kind() == 'n' {
 		return err
 	}
 	n, err := strconv.Atoi(token.String())
@@ -95,6 +95,11 @@ func TestOptionsThatWouldLoseArgumentsAreRefused(t *testing.T) {
 	_, err := echoOf[catchAll]("")
 	assert.ErrorContains(t, err, `field Rest: the option "embed"`)
 	_, err = echoOf[rawCatchAll]("")
+	assert.ErrorContains(t, err, `field Rest: the option "embed"`)
+	_, err = echoOf[struct {
+		catchAll
+		Rest int
+	}]("")
 	assert.ErrorContains(t, err, `field Rest: the option "embed"`)
 	_, err = echoOf[dated]("")
 	assert.ErrorContains(t, err, `field Day: encoding/json refuses the option "format"`)

@@ -45,6 +45,9 @@ func jsonFields(t reflect.Type) ([]field, error) {
 			expanded[pointee(parent.Type)] = true
 		}
 		for _, f := range found {
+			if f.unsupported != nil { // the option has its effect even if the name is hidden
+				return nil, fmt.Errorf("field %s: %w", f.Name, f.unsupported)
+			}
 			if taken[f.name] {
 				continue
 			}

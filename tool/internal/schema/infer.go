@@ -223,8 +223,6 @@ func (n *inference) object(t reflect.Type) (*infer.Schema, error) {
 // property describes a field, and reports whether it is required.
 func (n *inference) property(f field) (s *infer.Schema, required bool, err error) {
 	switch {
-	case f.unsupported != nil:
-		return nil, false, f.unsupported
 	case f.unsettable && n.purpose != forOutput:
 		return nil, false, errors.New("JSON cannot fill an embedded pointer to an unexported struct: embed its value")
 	case f.quoted:
