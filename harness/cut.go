@@ -23,6 +23,8 @@ type cutter struct {
 	// guessing says that the length is only a possible cause of a refusal. That is no reason to
 	// clip messages which the model has answered.
 	guessing bool
+
+	tooLarge bool // the server has refused the request for its bytes, not for its tokens
 }
 
 func newCutter(v *session.View, now session.Cut) cutter {
@@ -46,6 +48,12 @@ func (c cutter) size(cut session.Cut) int { return sizeOf(Request{Messages: c.me
 // next returns a cut that about halves what can be left out, or false if nothing can. Each cut
 // costs the provider's cache, so it must make room for many steps.
 func (c cutter) next() (session.Cut, bool) {
+	if c.tooLarge {
+		cut, found := c.dropBulkyFiles()
+		if found {
+			return cut, true
+		}
+	}
 	if c.now.Steps >= c.newest {
 		return c.clipMessages()
 	}
@@ -110,7 +118,9 @@ func (c cutter) clipNewest(total int) session.Cut {
 	return cut
 }
 
-func describeCut(cut session.Cut) string {
+// describe tells the user what the candidate leaves out.
+func (c cutter) describe() string {
+	cut := c.now
 	var parts []string
 	if cut.Steps > 0 {
 		parts = append(parts, fmt.Sprintf("its work up to step %d", cut.Steps))
@@ -124,8 +134,12 @@ func describeCut(cut session.Cut) string {
 			break
 		}
 	}
-	if len(cut.Messages) > 0 {
-		parts = append(parts, fmt.Sprintf("the middle of %d of your messages", len(cut.Messages)))
+	withoutFiles := c.countWithWholeText()
+	if withoutFiles > 0 {
+		parts = append(parts, fmt.Sprintf("the files of %d of your messages", withoutFiles))
+	}
+	if clipped := len(cut.Messages) - withoutFiles; clipped > 0 {
+		parts = append(parts, fmt.Sprintf("the middle of %d of your messages", clipped))
 	}
 	return "The model no longer sees " + strings.Join(parts, " or ") + "."
 }

@@ -12,7 +12,8 @@ import (
 // fits would leave the rest of the session without room.
 const keptOfMessage = 2000
 
-// longMessages are the messages of the user that are still whole, and worth clipping.
+// longMessages are the messages of the user that are worth clipping: they still have their files,
+// or a long text that is still whole.
 type longMessages struct {
 	answered   []*session.UserMessage // of earlier turns
 	unanswered []*session.UserMessage // of earlier turns; the model has not answered since
@@ -22,7 +23,7 @@ type longMessages struct {
 func (c cutter) longMessages() (long longMessages) {
 	add := func(t *session.Turn, messages []*session.UserMessage) {
 		for _, m := range messages {
-			if c.now.Messages[m.Seq] > 0 || messageBytes(m) <= keptOfMessage+minResult {
+			if c.messageBytes(m) <= keptOfMessage+minResult {
 				continue
 			}
 			if t.Ended.IsZero() {
@@ -60,41 +61,58 @@ func refusals(calls []*session.Call) (messages []*session.UserMessage) {
 // is the last resort. The cut brings back the steps and results, which may fit again.
 func (c cutter) clipMessages() (session.Cut, bool) {
 	long := c.longMessages()
-	candidates := long.unanswered
-	// A long new message gets an error instead of displacing what the user has said before.
-	if len(candidates) == 0 && len(long.current) == 0 && !c.guessing {
-		candidates = long.answered
+	var chosen []*session.UserMessage
+	switch {
+	case len(long.unanswered) > 0:
+		chosen = c.largerHalf(long.unanswered)
+	case c.guessing:
+	case len(long.current) == 0:
+		chosen = c.largerHalf(long.answered)
+	default: // a long new message may displace old files, but not what the user has said before
+		chosen = olderHalf(c.withFiles(long.answered))
 	}
-	if len(candidates) == 0 {
+	if len(chosen) == 0 {
 		return c.now, false
 	}
 	cut := c.logged
 	cut.Messages = map[uint64]int{}
 	maps.Copy(cut.Messages, c.now.Messages)
-	for _, m := range largerHalf(candidates) {
+	for _, m := range chosen {
 		cut.Messages[m.Seq] = keptOfMessage
+		if c.hasFiles(m) { // its text is clipped only if that is not enough
+			cut.Messages[m.Seq] = textLength(m)
+		}
 	}
 	return cut, true
 }
 
 // largerHalf returns the fewest messages that have half of the bytes of all.
-func largerHalf(messages []*session.UserMessage) []*session.UserMessage {
+func (c cutter) largerHalf(messages []*session.UserMessage) []*session.UserMessage {
 	slices.SortStableFunc(messages, func(a, b *session.UserMessage) int {
-		return cmp.Compare(messageBytes(b), messageBytes(a))
+		return cmp.Compare(c.messageBytes(b), c.messageBytes(a))
 	})
+	return firstHalf(messages, c.messageBytes)
+}
+
+// firstHalf returns the first messages, as many as it takes to get half of the bytes of all.
+func firstHalf(messages []*session.UserMessage, bytes func(*session.UserMessage) int) []*session.UserMessage {
 	total := 0
 	for _, m := range messages {
-		total += messageBytes(m)
+		total += bytes(m)
 	}
 	n := 0
 	for taken := 0; 2*taken < total; n++ {
-		taken += messageBytes(messages[n])
+		taken += bytes(messages[n])
 	}
 	return messages[:n]
 }
 
-func messageBytes(m *session.UserMessage) int {
+// messageBytes estimates what the candidate leaves of a message.
+func (c cutter) messageBytes(m *session.UserMessage) int {
 	var s size
 	s.add(m.Content)
+	if limit := c.now.Messages[m.Seq]; limit > 0 {
+		return min(limit, s.text)
+	}
 	return s.bytes()
 }

@@ -68,6 +68,11 @@
 // cases, the agent first repeats the whole request once, and then tries shorter ones. It keeps a
 // cut only if the server answers the shorter request.
 //
+// Files that the user has attached in earlier turns make room too, beginning with the oldest. Their
+// messages keep their text, with a note that names the type and size of each file. These files go
+// after all results and steps, unless the server objects to the bytes of the request, and they make
+// up most of those bytes. Then they go first.
+//
 // If a new message from the user does not fit even after all cuts, [Agent.Ask] returns ErrTooLong,
 // but the session can continue. A later turn tries the whole message again, in case the model has
 // changed. If it still does not fit, the agent keeps only its first and last 1,000 bytes. Long

@@ -22,6 +22,9 @@ func (r response) tooLong() bool {
 	return r.err != nil && (errors.Is(r.err, ErrTooLong) || toolong.Match(r.err.Error()))
 }
 
+// tooLarge reports whether the server says that the request has too many bytes.
+func (r response) tooLarge() bool { return r.err != nil && toolong.MatchSize(r.err.Error()) }
+
 // unexplained reports whether the server has given neither an answer nor a cause that is known.
 func (r response) unexplained() bool {
 	if r.err == nil {

@@ -53,6 +53,7 @@ func (s *step) ask(r Request) (session.Message, error) {
 		s.log.View(func(v *session.View) {
 			c := newCutter(v, cut)
 			c.guessing = refused != nil && !refused.tooLong()
+			c.tooLarge = refused != nil && refused.tooLarge()
 			cut, found = c.next()
 		})
 		if !found {
@@ -100,7 +101,9 @@ func (s *step) recordCut(cut session.Cut, refused *response) error {
 		cause = "The context seems to be full: the server has answered only a shorter request. "
 	}
 	s.last = count{}
-	_, err := s.log.Append(session.Event{Type: session.Shortened, At: s.at, Cut: &cut, Text: cause + describeCut(cut)})
+	var described string
+	s.log.View(func(v *session.View) { described = newCutter(v, cut).describe() })
+	_, err := s.log.Append(session.Event{Type: session.Shortened, At: s.at, Cut: &cut, Text: cause + described})
 	return err
 }
 

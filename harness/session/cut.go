@@ -21,7 +21,7 @@ type Cut struct {
 	Bytes map[int]int `json:"bytes,omitempty"`
 
 	// Messages says the same for messages of the user and reasons of refusals, by their Seq. All
-	// others stay whole.
+	// others stay whole. A message that is longer than its limit loses its files first.
 	Messages map[uint64]int `json:"messages,omitempty"`
 }
 

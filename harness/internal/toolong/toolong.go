@@ -17,7 +17,14 @@ var wordings = regexp.MustCompile(`(?i)context[_ ](length|size|window|limit|over
 	`max(imum)? (prompt|model|input|allowed input) length|prompt exceeds max length|` +
 	`input tokens exceed the configured limit|range of input length|exceeded model token limit|` +
 	`.inputs. (tokens \+ .max_new_tokens|must have less than)|` +
-	`reduce the length of the messages|(request|entity|payload)[_ ]too[_ ]large`)
+	`reduce the length of the messages|too many total text bytes|` + sizeWordings.String())
+
+// sizeWordings are those of HTTP and Anthropic, of Vertex, and of Bedrock.
+var sizeWordings = regexp.MustCompile(`(?i)(request|entity|payload)[_ ]too[_ ]large|` +
+	`message size \(\d+ bytes\) exceeds|'body' failed to satisfy.*length less than`)
 
 // Match reports whether the text of an error says that the conversation is too long.
 func Match(text string) bool { return wordings.MatchString(text) }
+
+// MatchSize reports whether the text of an error objects to the bytes of a request, not to its tokens.
+func MatchSize(text string) bool { return sizeWordings.MatchString(text) }

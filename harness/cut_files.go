@@ -1,0 +1,86 @@
+package harness
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/keywave-go/keywave/harness/session"
+	"github.com/keywave-go/keywave/tool"
+)
+
+// textLength returns the limit in [session.Cut].Messages that removes the files of a message and
+// nothing else. What stays is the whole text, in which each file is described by its type and size.
+func textLength(m *session.UserMessage) int { return len(tool.Result{Content: m.Content}.Text()) }
+
+// hasFiles reports whether the model still gets files of a message.
+func (c cutter) hasFiles(m *session.UserMessage) bool {
+	return c.now.Messages[m.Seq] == 0 && dataBytes(m.Content) > 0
+}
+
+// withFiles returns those of the messages whose files the model still gets.
+func (c cutter) withFiles(messages []*session.UserMessage) []*session.UserMessage {
+	return slices.DeleteFunc(slices.Clone(messages), func(m *session.UserMessage) bool { return !c.hasFiles(m) })
+}
+
+// countWithWholeText returns how many messages have lost their files, and nothing else.
+func (c cutter) countWithWholeText() (n int) {
+	for _, t := range c.turns {
+		for _, s := range t.Steps {
+			for _, m := range s.Told {
+				limit := c.now.Messages[m.Seq]
+				if limit > 0 && limit >= textLength(m) {
+					n++
+				}
+			}
+		}
+	}
+	return n
+}
+
+// olderHalf returns the first messages, as many as it takes to get half of the data in all files.
+func olderHalf(messages []*session.UserMessage) []*session.UserMessage {
+	return firstHalf(messages, func(m *session.UserMessage) int { return dataBytes(m.Content) })
+}
+
+// dropBulkyFiles returns a cut without the older files of the user, or false unless the files of
+// answered messages are most of the request's bytes. If they are, and the server objects to those
+// bytes, then leaving out results or steps would lose much and gain little.
+func (c cutter) dropBulkyFiles() (session.Cut, bool) {
+	old := c.withFiles(c.longMessages().answered)
+	oldBytes := 0
+	for _, m := range old {
+		oldBytes += dataBytes(m.Content)
+	}
+	if oldBytes == 0 || 2*oldBytes < requestBytes(c.messages(c.now)) {
+		return c.now, false
+	}
+	cut := c.now
+	cut.Messages = map[uint64]int{}
+	maps.Copy(cut.Messages, c.now.Messages)
+	for _, m := range olderHalf(old) {
+		cut.Messages[m.Seq] = textLength(m)
+	}
+	return cut, true
+}
+
+// requestBytes estimates the size of a request on the wire, where a file counts with all its data.
+func requestBytes(messages []session.Message) int {
+	n := sizeOf(Request{Messages: messages}).text
+	for _, m := range messages {
+		n += len(m.Native) + dataBytes(m.Content)
+		for _, r := range m.Results {
+			n += dataBytes(r.Content)
+		}
+	}
+	return n
+}
+
+// dataBytes returns the size of the files in some content.
+func dataBytes(content []tool.Block) (n int) {
+	for _, b := range content {
+		if b.File != nil {
+			n += len(b.File.Data)
+		}
+	}
+	return n
+}
