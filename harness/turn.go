@@ -30,8 +30,8 @@ import (
 //   - If the provider has only paused the turn, ask it to continue before you return, and limit how
 //     often you do so. The agent would take the message for the answer, and [Config.MaxSteps] does
 //     not count those requests.
-//   - Set Usage if the provider counts tokens. Its Input includes the tokens from a cache, which it
-//     does not show separately.
+//   - Set Usage if the provider counts tokens. Its Input includes the tokens that were read from a
+//     cache or written to it, which CacheRead and CacheWrite also show separately.
 //
 // These rules are for the conversation that it gets:
 //

@@ -52,13 +52,16 @@ func (a *answer) addResponse(data []byte) error {
 		Output     []json.RawMessage
 		Incomplete struct{ Reason string } `json:"incomplete_details"`
 		Usage      struct {
-			Input  int `json:"input_tokens"`
-			Output int `json:"output_tokens"`
+			Input   int             `json:"input_tokens"`
+			Output  int             `json:"output_tokens"`
+			Details json.RawMessage `json:"input_tokens_details"`
 		}
 	}
-	switch err := json.Unmarshal(data, &r); {
-	case err != nil:
+	if err := json.Unmarshal(data, &r); err != nil {
 		return fmt.Errorf("the server has sent a response that is not valid: %w", err)
+	}
+	a.usage = newUsage(r.Usage.Input, r.Usage.Output, r.Usage.Details) // also if it has failed
+	switch {
 	case present(r.Error):
 		return a.streamError(r.Error)
 	case r.Status == "failed":
@@ -69,7 +72,6 @@ func (a *answer) addResponse(data []byte) error {
 	if err := a.addItems(); err != nil {
 		return &serverError{status: http.StatusOK, body: []byte(err.Error())}
 	}
-	a.usage = session.Usage{Input: r.Usage.Input, Output: r.Usage.Output}
 	a.reason, a.ended = cmp.Or(r.Incomplete.Reason, r.Status, "completed"), true
 	return nil
 }

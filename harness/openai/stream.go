@@ -65,8 +65,9 @@ type chunk struct {
 	Choices      []choice
 	Output       json.RawMessage
 	Usage        struct {
-		Input  int `json:"prompt_tokens"`
-		Output int `json:"completion_tokens"`
+		Input   int             `json:"prompt_tokens"`
+		Output  int             `json:"completion_tokens"`
+		Details json.RawMessage `json:"prompt_tokens_details"`
 	}
 	Error json.RawMessage
 }
@@ -142,6 +143,9 @@ func (a *answer) add(data []byte) error {
 	if c.Object == "response" {
 		a.responds = true
 	}
+	if c.Usage.Input+c.Usage.Output > 0 { // an event with an error can have it too
+		a.usage = newUsage(c.Usage.Input, c.Usage.Output, c.Usage.Details)
+	}
 	var err error
 	switch {
 	case present(c.Error):
@@ -152,8 +156,6 @@ func (a *answer) add(data []byte) error {
 		err = a.addEvent(c.Type, data)
 	case present(c.Output) && c.Choices == nil:
 		err = a.addResponse(data)
-	case c.Usage.Input+c.Usage.Output > 0:
-		a.usage = session.Usage{Input: c.Usage.Input, Output: c.Usage.Output}
 	}
 	if len(c.Choices) > 1 {
 		a.severalChoices = true

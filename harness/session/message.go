@@ -35,9 +35,22 @@ type Message struct {
 }
 
 // A Usage has the numbers of tokens that a provider has counted.
+//
+// A log has the usage of each answer that it stores, including one whose stream broke after some
+// text, as far as the provider had reported it. The provider can bill more than that. The log does
+// not count requests that were cancelled, were refused, or failed and left no answer, even if they
+// were then repeated. If an answer took several requests because the provider paused it, the log
+// has the output of all of them, but only the input of the last. To count every request, observe
+// the HTTP client.
 type Usage struct {
-	Input  int `json:"input"`
+	Input  int `json:"input"` // all tokens of the request, including those of the next two fields
 	Output int `json:"output"`
+
+	// CacheRead and CacheWrite are the parts of Input that were read from the provider's cache, and
+	// written to it. They have prices of their own, and the ordinary price applies to the rest.
+	// Both are zero if the provider does not report them, and in what earlier releases have stored.
+	CacheRead  int `json:"cacheRead,omitempty"`
+	CacheWrite int `json:"cacheWrite,omitempty"`
 }
 
 // A Role says whose message it is.

@@ -283,6 +283,8 @@ func (v *View) responded(e Event) error {
 	s.Responded, s.Message = e.Time, e.Message
 	v.Usage.Input += e.Message.Usage.Input
 	v.Usage.Output += e.Message.Usage.Output
+	v.Usage.CacheRead += e.Message.Usage.CacheRead
+	v.Usage.CacheWrite += e.Message.Usage.CacheWrite
 	for i, c := range e.Message.Calls {
 		s.Calls = append(s.Calls, v.newCall(e.At+"."+strconv.Itoa(i+1), c))
 	}

@@ -94,6 +94,8 @@ func Tokens(turns ...*session.Turn) (all, last session.Usage) {
 				last = s.Message.Usage
 				all.Input += last.Input
 				all.Output += last.Output
+				all.CacheRead += last.CacheRead
+				all.CacheWrite += last.CacheWrite
 			}
 		}
 	}

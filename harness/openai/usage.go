@@ -1,0 +1,17 @@
+package openai
+
+import (
+	"encoding/json"
+
+	"github.com/keywave-go/keywave/harness/session"
+)
+
+// newUsage converts the counts of a server. Both APIs give the same details about the input.
+func newUsage(input, output int, inputDetails json.RawMessage) session.Usage {
+	var cache struct {
+		Read  int `json:"cached_tokens"`
+		Write int `json:"cache_write_tokens"`
+	}
+	_ = json.Unmarshal(inputDetails, &cache) // details that are missing or odd must not cost the answer
+	return session.Usage{Input: input, Output: output, CacheRead: cache.Read, CacheWrite: cache.Write}
+}
