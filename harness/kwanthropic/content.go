@@ -60,7 +60,8 @@ func (p *prompt) file(b tool.Block) (converted block, isFile bool) {
 		return block{}, false
 	}
 	// The type comes from the data, because the API rejects a file that states a wrong one.
-	switch mediaType := http.DetectContentType(b.File.Data); mediaType {
+	mediaType := http.DetectContentType(b.File.Data)
+	switch mediaType {
 	case "image/png", "image/jpeg", "image/gif", "image/webp":
 		converted = anthropic.NewImageBlockBase64(mediaType, base64.StdEncoding.EncodeToString(b.File.Data))
 	case "application/pdf":
@@ -74,6 +75,7 @@ func (p *prompt) file(b tool.Block) (converted block, isFile bool) {
 		return anthropic.NewTextBlock(textOf(b) + leftOutNotice), true
 	}
 	p.newFiles = append(p.newFiles, key)
+	p.isPDF[key] = mediaType == "application/pdf"
 	return converted, true
 }
 

@@ -7,9 +7,9 @@
 // The client supplies the address, the credentials and the retries of failed requests. To use
 // Bedrock or Vertex, create the client with the SDK's option for that platform.
 //
-// The model streams its text and reports how many tokens it has used. It sends PNG, JPEG, GIF and
-// WebP images and PDFs, and describes other files by their type and size. It can continue a
-// conversation that began with another provider.
+// The model streams its text and reports how many tokens it has used: [session.Usage] says what is
+// counted. It sends PNG, JPEG, GIF and WebP images and PDFs, and describes other files by their type
+// and size. It can continue a conversation that began with another provider.
 //
 // This package is a module of its own, so that only its users depend on the SDK. It is tested with
 // the real SDK against mocks that follow Anthropic's documentation. No live provider was asked.
@@ -19,7 +19,8 @@
 // Claude's thinking is stored in the session log and sent back unchanged, also after a restart. But
 // Anthropic accepts a block of thinking only if the instructions, the tools and all messages before
 // it are still the same. When one of them changes, for example because the agent has shortened the
-// conversation, the thinking behind the change is left out and the session continues.
+// conversation, the thinking after the change is left out and the session continues. So are the
+// citations after the change, because their sources may be gone.
 //
 // Such a change also empties the cache. So keep the instructions constant, and put details that
 // change, such as the date, into a message.
@@ -28,7 +29,8 @@
 //
 //   - If Claude pauses its turn while it uses Anthropic's own tools, such as web search, it is asked
 //     to continue, up to 10 times for one answer. A call of such a tool that never got its result,
-//     for example because the user wrote a message first, is left out of later requests.
+//     for example because the user wrote a message first, is left out of later requests. If such
+//     tools run in a container, the requests of the same turn name that container.
 //   - If the turn is cancelled while Claude is writing, the text so far is not stored.
 //   - If Claude refuses, the turn fails with an error that gives the reason. No call of that answer
 //     runs, and the answer is not added to the conversation. The message that caused the refusal
@@ -37,10 +39,13 @@
 //     turn with [harness.ErrCutOff].
 //   - If a stream fails before any text has come, the request is sent up to three more times. If
 //     it fails later, the text so far is kept, no call runs, and the turn ends with ErrCutOff.
-//   - If the conversation is too long, the agent shortens it and asks again.
+//   - If the conversation is too long, the agent shortens it and asks again. The same happens if the
+//     window fills during an answer, unless some text has come. That answer then counts as cut off,
+//     and the agent shortens the conversation before its next request.
+//   - If the output does not match a strict schema, the answer counts as cut off, and no call runs.
 //   - If the API rejects an image or a PDF, the files that Claude has not seen yet are replaced by a
 //     short notice, in this and all later requests. If that does not help, the older files are
-//     replaced too. If there are too many files, the older ones are replaced first.
+//     replaced too. If there are too many files or PDF pages, the older ones are replaced first.
 //
 // # Limits
 //

@@ -1,7 +1,10 @@
 package kwanthropic_test
 
 import (
+	"bytes"
 	"fmt"
+	"io"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -9,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/internal/oddtools"
 	"github.com/keywave-go/keywave/tool"
 )
 
@@ -22,7 +26,7 @@ func rejecting(file tool.Block) func(string) string {
 }
 
 func TestPDFsAreSentAndOtherFilesAreDescribed(t *testing.T) {
-	pdf := tool.Block{File: &tool.File{MediaType: "application/pdf", Data: []byte("%PDF-1.7")}}
+	pdf := pdf("a", 1)
 	archive := tool.Block{File: &tool.File{MediaType: "application/zip", Data: []byte("PK")}}
 	c := &claude{t: t, steps: 1}
 	tools := toolsOf(t, func() tool.Result { return tool.Result{Content: []tool.Block{pdf}} }, "read")
@@ -94,5 +98,62 @@ func TestARejectedImageIsRememberedIfTheAnswerIsCutOff(t *testing.T) {
 		mustAsk(t, log, c.model(plain), nil, good)
 		assert.Len(t, c.refusals, 1)
 		assert.Contains(t, c.last(), sentAs(good))
+	}
+}
+
+func pdf(name string, pages int) tool.Block {
+	data := "%PDF-1.7 " + name + strings.Repeat(" page", pages)
+	return tool.Block{File: &tool.File{MediaType: "application/pdf", Data: []byte(data)}}
+}
+
+func TestOlderPDFsMakeRoomOnlyIfThatHelps(t *testing.T) {
+	image, first, second, huge := png("image"), pdf("first", 60), pdf("second", 60), pdf("huge", 101)
+	c, log := &claude{t: t}, newLog(t)
+	c.reject = func(request string) string {
+		has := func(file tool.Block) bool { return strings.Contains(request, sentAs(file)) }
+		if has(huge) || has(first) && has(second) {
+			return "messages.4.content.1.pdf.source.base64.data: A maximum of 100 PDF pages may be provided."
+		}
+		return ""
+	}
+	mustAsk(t, log, c.model(plain), nil, image, first)
+	for _, next := range []tool.Block{second, huge} {
+		mustAsk(t, log, c.model(plain), nil, next)
+		assert.Contains(t, c.last(), sentAs(second))
+		assert.Contains(t, c.last(), sentAs(image))
+	}
+	mustAsk(t, log, c.model(plain), nil)
+	assert.Len(t, c.refusals, 3)
+}
+
+func TestAnImageThatBedrockRejectsInTheStreamIsLeftOut(t *testing.T) {
+	rejection := event(object{"type": "error", "error": object{"type": "validationException", "message": "Could not process image"}})
+	c := &claude{t: t, replies: []string{rejection, done}}
+	mustAsk(t, newLog(t), c.model(plain), nil, png("bad"))
+	assert.Len(t, c.accepted, 2)
+	assert.Zero(t, images(c.last()))
+
+	c = &claude{t: t, replies: []string{started + pieces(text("Half")) + rejection, done}}
+	answer, err := ask(t, newLog(t), c.model(plain), nil, png("bad"))
+	assert.ErrorIs(t, err, harness.ErrCutOff)
+	assert.Equal(t, "Half", answer, "a request is not repeated after its first text")
+}
+
+func TestA413WithoutABodyMakesRoomForANewImage(t *testing.T) {
+	c, log := &claude{t: t}, newLog(t)
+	proxy := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		if images(string(body)) > 3 {
+			w.WriteHeader(http.StatusRequestEntityTooLarge)
+			return
+		}
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		c.ServeHTTP(w, r)
+	})
+	model := newModel(oddtools.URL, oddtools.Client(proxy), plain)
+	for i := range 8 {
+		photo := png(fmt.Sprint(i, strings.Repeat("x", 5000)))
+		mustAsk(t, log, model, nil, photo)
+		assert.Contains(t, c.last(), sentAs(photo))
 	}
 }

@@ -98,6 +98,8 @@ type claude struct {
 	thinking int // blocks in the last accepted request
 }
 
+const cacheMark = `"cache_control":{"type":"ephemeral"}`
+
 var validID = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)
 
 // check returns why a request is refused, or the signature for thinking that answers it.
@@ -106,6 +108,7 @@ func (c *claude) check(request object) (refusal, signature string) {
 		refusal = c.reject(encode(request))
 	}
 	read := encode(request["system"]) + encode(request["tools"])
+	read = strings.ReplaceAll(read, cacheMark+",", "") // thinking is not bound to the marks
 	sign := func() string { return fmt.Sprintf("%x", sha256.Sum256([]byte(read))) }
 	c.thinking = 0
 	for _, m := range request["messages"].([]any) {

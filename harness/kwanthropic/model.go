@@ -1,9 +1,12 @@
 package kwanthropic
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 
 	"github.com/anthropics/anthropic-sdk-go"
@@ -21,8 +24,10 @@ import (
 // instructions into its System. The agent's tools are added behind its Tools, and the conversation
 // behind its Messages. Do not change params afterwards.
 //
-// The conversation is cached for five minutes. To choose another time, set params.CacheControl,
-// which is then sent as it is.
+// The conversation is cached for five minutes. So are the tools and instructions by themselves, which
+// lets new sessions share them, unless you have put cache marks of your own into params. To choose
+// another time, set params.CacheControl, which is then sent as it is, without any further marks.
+// Older models on Bedrock refuse that field.
 func New(messages anthropic.MessageService, params anthropic.MessageNewParams) harness.Model {
 	return func(ctx context.Context, r harness.Request) (session.Message, error) {
 		e := &exchange{service: messages, params: params, request: r}
@@ -36,7 +41,9 @@ func New(messages anthropic.MessageService, params anthropic.MessageNewParams) h
 			return session.Message{}, fmt.Errorf("anthropic: %w", err)
 		case e.text.Len() > 0: // the user has seen the text, so the conversation must have it too
 			return e.brokenMessage(err), nil
-		case toolong.Match(err.Error()):
+		case hasStatus(err, http.StatusRequestEntityTooLarge): // the body of that error can be empty
+			return session.Message{}, fmt.Errorf("anthropic: %w: request too large: %w", harness.ErrTooLong, err)
+		case errors.Is(err, errWindowFull), toolong.Match(err.Error()):
 			return session.Message{}, fmt.Errorf("anthropic: %w: %w", harness.ErrTooLong, err)
 		}
 		return session.Message{}, fmt.Errorf("anthropic: %w", err)
@@ -49,6 +56,9 @@ const maxPauses = 10
 
 var errRefused = errors.New("the answer has ended with a refusal")
 
+// errWindowFull stands for a request that the API accepts, although it leaves no room for the answer.
+var errWindowFull = errors.New("the answer does not fit into the rest of the window")
+
 // An exchange gets one answer for the agent, which can take several requests.
 type exchange struct {
 	service anthropic.MessageService
@@ -57,6 +67,8 @@ type exchange struct {
 
 	prompt  *prompt   // that the API has accepted
 	leftOut omissions // what this exchange had to leave out for that
+
+	containerIsGone bool // the API has rejected the container of the last answer
 
 	// The answer so far. It has several parts if Claude has paused.
 	text    strings.Builder
@@ -78,6 +90,10 @@ func (e *exchange) run(ctx context.Context) error {
 			return err
 		}
 	}
+	// Text that the user has seen must stay. The next request then asks for room: see [native].
+	if e.hasFilledWindow() && e.text.Len() == 0 {
+		return errWindowFull
+	}
 	if e.last.StopReason == anthropic.StopReasonRefusal {
 		details := e.last.StopDetails
 		if details.Category == "" && details.Explanation == "" {
@@ -88,14 +104,29 @@ func (e *exchange) run(ctx context.Context) error {
 	return nil
 }
 
+func (e *exchange) hasFilledWindow() bool {
+	return e.last != nil && e.last.StopReason == anthropic.StopReasonModelContextWindowExceeded
+}
+
 // begin gets the first part of the answer. If the API rejects something in the conversation, that
 // would fail every later request too, so begin asks again without it.
 func (e *exchange) begin(ctx context.Context) error {
 	for {
 		e.prompt = newPrompt(e.params, e.request, e.leftOut)
+		if e.prompt.leavesNoRoom {
+			return errWindowFull
+		}
+		if e.containerIsGone {
+			e.prompt.container = ""
+		}
 		err := e.ask(ctx)
-		if err == nil {
-			return nil
+		if err == nil || e.text.Len() > 0 { // the user must not see a text twice
+			return err
+		}
+		// A container expires, for example while a question waits. Only unfinished code needs it.
+		if e.prompt.container != "" && isAboutContainer(err) {
+			e.containerIsGone = true
+			continue
 		}
 		worthRetrying := e.leftOut.extend(err, e.prompt)
 		if !worthRetrying {
@@ -111,14 +142,27 @@ func (e *exchange) ask(ctx context.Context) error {
 		e.request.Stream(text)
 	}
 	p, err := receive(ctx, e.service, e.prompt.continuing(e.content), show)
+	if p != nil {
+		e.count(p.Usage)
+	}
 	if err != nil {
 		return err
 	}
 	e.last = p
 	e.content = append(e.content, p.contentToReturn()...)
-	e.usage.Input = int(p.Usage.InputTokens + p.Usage.CacheReadInputTokens + p.Usage.CacheCreationInputTokens)
-	e.usage.Output += int(p.Usage.OutputTokens)
+	e.prompt.container = cmp.Or(p.Container.ID, e.prompt.container) // a stream need not repeat it
 	return nil
+}
+
+// count adds the usage of a part. The input is that of the last part, because the agent takes it for
+// the size of the conversation.
+func (e *exchange) count(u anthropic.Usage) {
+	e.usage.Output += int(u.OutputTokens)
+	read, written := int(u.CacheReadInputTokens), int(u.CacheCreationInputTokens)
+	input := int(u.InputTokens) + read + written
+	if input > 0 { // a stream can break before it has reported any
+		e.usage.Input, e.usage.CacheRead, e.usage.CacheWrite = input, read, written
+	}
 }
 
 // message returns the complete answer in the form of the session.
@@ -133,7 +177,7 @@ func (e *exchange) message() (session.Message, error) {
 	// Without calls, an answer that was cut off can end in a block that the API does not take back.
 	hasText := strings.TrimSpace(e.text.String()) != ""
 	if len(calls) > 0 || hasText && !m.CutOff {
-		m.Native = encodeNative(e.content, e.prompt.digest(), e.leftOut)
+		m.Native = e.native(e.content)
 	}
 	return m, nil
 }
@@ -150,7 +194,16 @@ func (e *exchange) textMessage() session.Message {
 	if e.text.Len() > 0 {
 		m.Content = tool.Text(e.text.String()).Content
 		// Even if the blocks of the answer are not kept, later requests must know what was rejected.
-		m.Native = encodeNative(nil, "", e.leftOut)
+		m.Native = e.native(nil)
 	}
 	return m
+}
+
+// native returns what the log keeps of the answer, with these blocks.
+func (e *exchange) native(content []block) json.RawMessage {
+	n := native{Prefix: e.prompt.digest(), Container: e.prompt.container, LeftOut: e.leftOut}
+	if e.hasFilledWindow() {
+		n.FilledWindowOf = string(e.params.Model)
+	}
+	return encodeNative(n, content)
 }

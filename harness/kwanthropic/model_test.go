@@ -51,7 +51,7 @@ func TestTextIsStreamedAndCachedTokensAreCounted(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, []string{"One, ", "two."}, streamed)
 	assert.Equal(t, "One, two.", m.Text())
-	assert.Equal(t, session.Usage{Input: 100, Output: 80}, m.Usage)
+	assert.Equal(t, session.Usage{Input: 100, Output: 80, CacheRead: 90, CacheWrite: 5}, m.Usage)
 	assert.Contains(t, c.last(), encode(search)+`],"role":"assistant"}]`)
 }
 
@@ -83,6 +83,10 @@ func TestEndings(t *testing.T) {
 		"late refusal": {
 			replies: []string{says("refusal", text("Sure"), use("a", "read"), use("b", "read"))},
 			err:     "refusal", lacks: "Sure",
+		},
+		"schema not kept": {
+			replies: []string{says("schema_enforcement_failed", use("a", "read"), use("b", "read")), done},
+			answer:  "Done.",
 		},
 		"fallback": {
 			replies: []string{says("tool_use", use("a", "read"), object{"type": "fallback"}, use("b", "read")), done},
@@ -135,6 +139,20 @@ func TestEndings(t *testing.T) {
 	}
 }
 
+func TestABrokenStreamKeepsItsUsage(t *testing.T) {
+	for _, replies := range [][]string{
+		{started + pieces(text("Half")) + overloaded},
+		{says("pause_turn", text("Half"), search), overloaded},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := &claude{t: t, replies: replies}
+			m, err := c.model(plain)(t.Context(), harness.Request{Messages: hello, Stream: func(string) {}})
+			require.NoError(t, err)
+			assert.Equal(t, session.Usage{Input: 100, Output: 40 * (len(replies) - 1), CacheRead: 90, CacheWrite: 5}, m.Usage)
+		})
+	}
+}
+
 func TestACancelEndsTheWaitForARetry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &claude{t: t, replies: []string{started + overloaded}}
@@ -157,16 +175,22 @@ func TestAPromptThatIsTooLongIsErrTooLong(t *testing.T) {
 }
 
 func TestTheConversationIsCached(t *testing.T) {
-	own, full := plain, plain
+	own, full, instructed := plain, plain, plain
+	instructed.System = []anthropic.TextBlockParam{{Text: "Be kind."}, {Text: "Be brief."}}
 	own.CacheControl = anthropic.CacheControlEphemeralParam{TTL: anthropic.CacheControlEphemeralTTLTTL1h}
 	marked := anthropic.TextBlockParam{Text: "Be brief.", CacheControl: anthropic.NewCacheControlEphemeralParam()}
 	full.System = slices.Repeat([]anthropic.TextBlockParam{marked}, 4)
+	partly := plain
+	partly.System = []anthropic.TextBlockParam{marked, {Text: "Today is Monday."}}
 	for _, c := range []struct {
 		params anthropic.MessageNewParams
 		marks  int
 		want   string
 	}{
-		{plain, 1, `{"cache_control":{"type":"ephemeral"},"content":[{"text":"ok"`},
+		{plain, 2, `{"cache_control":{"type":"ephemeral"},"content":[{"text":"ok"`},
+		{plain, 2, `"tools":[{` + cacheMark},
+		{instructed, 2, `{` + cacheMark + `,"text":"Be brief."`},
+		{partly, 2, `{"text":"Today is Monday."`},
 		{own, 1, `{"cache_control":{"ttl":"1h","type":"ephemeral"},"max_tokens"`},
 		{full, 4, `"system":[{"cache_control"`},
 	} {
@@ -182,7 +206,8 @@ func TestAgentsShareTheParamsWithoutChangingThem(t *testing.T) {
 	params.Tools = append(make([]anthropic.ToolUnionParam, 0, 9),
 		anthropic.ToolUnionParam{OfWebSearchTool20250305: new(anthropic.WebSearchTool20250305Param)})
 	params.Messages = append(make([]anthropic.MessageParam, 0, 9), anthropic.NewUserMessage(anthropic.NewTextBlock("Example.")))
-	whole := func() string { return encode(params.Tools[:9]) + encode(params.Messages[:9]) }
+	params.System = []anthropic.TextBlockParam{{Text: "Be brief."}}
+	whole := func() string { return encode(params.Tools[:9]) + encode(params.Messages[:9]) + encode(params.System) }
 	before := whole()
 	var agents sync.WaitGroup
 	for range 4 {

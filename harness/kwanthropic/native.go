@@ -21,14 +21,22 @@ type native struct {
 
 	// LeftOut is what the API rejected in the request for this answer.
 	LeftOut omissions `json:"leftOut,omitzero"`
+
+	// Container is the ID of the container in which Anthropic has run code during this turn. Web
+	// search runs there too, and work that is unfinished can only continue in the same container.
+	Container string `json:"container,omitempty"`
+
+	// FilledWindowOf names the model if its window became full during this answer. Its next answer
+	// would be cut off too, so it is not asked again until the agent has shortened the Prefix.
+	FilledWindowOf string `json:"filledWindowOf,omitempty"`
 }
 
 type nativeEnvelope struct {
 	Anthropic native `json:"anthropic"`
 }
 
-func encodeNative(content []anthropic.ContentBlockParamUnion, prefix string, leftOut omissions) json.RawMessage {
-	n := native{Prefix: prefix, LeftOut: leftOut}
+// encodeNative returns n with the given content.
+func encodeNative(n native, content []anthropic.ContentBlockParamUnion) json.RawMessage {
 	for _, block := range content {
 		raw := json.RawMessage(`{"type":"tool_use"}`)
 		if block.OfToolUse == nil {
@@ -49,11 +57,14 @@ func nativeOf(m session.Message) native {
 	return envelope.Anthropic
 }
 
-// A header has the members of a stored block that decide whether it is sent.
+// A header has the members of a stored block that decide whether and how it is sent.
 type header struct {
 	Type      string `json:"type"`
 	ID        string `json:"id"`          // in a call of one of Anthropic's own tools
 	ToolUseID string `json:"tool_use_id"` // in the result of such a call
+
+	Text      string            `json:"text"`
+	Citations []json.RawMessage `json:"citations"`
 }
 
 func headerOf(block json.RawMessage) header {

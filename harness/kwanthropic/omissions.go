@@ -1,11 +1,8 @@
 package kwanthropic
 
 import (
-	"errors"
-	"net/http"
 	"regexp"
-
-	"github.com/anthropics/anthropic-sdk-go"
+	"slices"
 
 	"github.com/keywave-go/keywave/harness/internal/toolong"
 )
@@ -23,17 +20,16 @@ var (
 	aboutThinking  = regexp.MustCompile(`(?i)thinking.? block|bound to a different conversation`)
 	aboutFiles     = regexp.MustCompile(`(?i)image|pdf|document|media`)
 	aboutFileCount = regexp.MustCompile(`(?i)many-image|too many|too much`)
+	aboutPages     = regexp.MustCompile(`(?i)PDF pages`)
 )
 
 // extend adds what the API may have rejected in a prompt. It reports whether there was anything
 // to add, so that the next request will differ.
 func (o *omissions) extend(err error, sent *prompt) bool {
-	apiErr, isFromAPI := errors.AsType[*anthropic.Error](err)
-	if !isFromAPI || apiErr.StatusCode != http.StatusBadRequest {
-		return false
-	}
-	reason := apiErr.RawJSON()
+	reason, rejected := rejectionIn(err)
 	switch {
+	case !rejected:
+		return false
 	case toolong.Match(reason): // the agent has a better remedy for that
 		return false
 	case aboutThinking.MatchString(reason) && sent.hasThinking:
@@ -42,16 +38,34 @@ func (o *omissions) extend(err error, sent *prompt) bool {
 		return true
 	case !aboutFiles.MatchString(reason):
 		return false
+	case aboutPages.MatchString(reason):
+		return o.makeRoom(sent.pdfsAmong(sent.olderFiles), sent.pdfsAmong(sent.newFiles))
+	case aboutFileCount.MatchString(reason):
+		return o.makeRoom(sent.olderFiles, sent.newFiles)
 	}
-	// The API has accepted the older files before, so a new one is the likely cause. But if there are
-	// too many, leaving out the new ones would keep Claude from ever seeing a file again.
-	suspects, others := sent.newFiles, sent.olderFiles
-	if aboutFileCount.MatchString(reason) {
-		suspects, others = others, suspects
-	}
+	// The API has accepted the older files before, so a new one is the likely cause.
+	suspects := sent.newFiles
 	if len(suspects) == 0 {
-		suspects = others
+		suspects = sent.olderFiles
 	}
 	o.Files = append(o.Files, suspects...)
 	return len(suspects) > 0
+}
+
+// makeRoom leaves out some of the files that were too many for a request. The older ones go first,
+// or Claude would never see a file again.
+func (o *omissions) makeRoom(older, newer []string) bool {
+	switch {
+	case len(older) > 0:
+		o.Files = append(o.Files, older...)
+	case len(newer) > 0: // they are too many by themselves, so the older ones can come back
+		o.Files = newer
+	default:
+		return false
+	}
+	return true
+}
+
+func (p *prompt) pdfsAmong(files []string) []string {
+	return slices.DeleteFunc(slices.Clone(files), func(key string) bool { return !p.isPDF[key] })
 }

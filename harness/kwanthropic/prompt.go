@@ -33,11 +33,18 @@ type prompt struct {
 	hasThinking bool
 	olderFiles  []string // before Claude's last answer
 	newFiles    []string // behind it
+	isPDF       map[string]bool
+
+	container    string // of the current turn, because that of an earlier one may have expired
+	leavesNoRoom bool   // the last answer has filled the window, and nothing before it has changed
 }
 
 // newPrompt converts a request. It leaves out what the API has rejected now, or for an earlier answer.
 func newPrompt(base anthropic.MessageNewParams, r harness.Request, rejected omissions) *prompt {
-	p := &prompt{params: base, read: sha256.New(), leftOut: map[string]bool{}, fileCounts: map[string]int{}}
+	p := &prompt{
+		params: base, read: sha256.New(),
+		leftOut: map[string]bool{}, fileCounts: map[string]int{}, isPDF: map[string]bool{},
+	}
 	// All agents share the slices of base, so appending must copy them.
 	p.params.Tools, p.params.Messages = slices.Clip(base.Tools), slices.Clone(base.Messages)
 	for _, t := range r.Tools {
@@ -72,6 +79,9 @@ func newPrompt(base anthropic.MessageNewParams, r harness.Request, rejected omis
 			p.addAnswer(m, natives[i], i >= firstWithThinking)
 			continue
 		}
+		if m.Role == session.RoleUser {
+			p.container = ""
+		}
 		p.add(anthropic.MessageParamRoleUser, p.results(m.Results))
 		p.add(anthropic.MessageParamRoleUser, p.userContent(m.Content))
 	}
@@ -81,6 +91,9 @@ func newPrompt(base anthropic.MessageNewParams, r harness.Request, rejected omis
 	hasConversation := p.digest() != baseDigest // or the mark would go into a block of base
 	if param.IsOmitted(base.CacheControl) && marks < maxCacheMarks && hasConversation {
 		p.markForCache()
+		if marks == 0 { // the API refuses our mark before one of the host's that lasts longer
+			p.markSharedPart(len(r.Tools) > 0)
+		}
 	}
 	return p
 }
@@ -125,7 +138,10 @@ func (p *prompt) addAnswer(m session.Message, n native, mayHaveThinking bool) {
 	} else if text := m.Text(); text != "" { // the log has removed a blank text
 		blocks = append(blocks, anthropic.NewTextBlock(text))
 	}
-	thinkingIsValid := mayHaveThinking && n.Prefix == p.digest()
+	samePrefix := n.Prefix == p.digest()
+	thinkingIsValid := mayHaveThinking && samePrefix
+	p.container = n.Container
+	p.leavesNoRoom = samePrefix && n.FilledWindowOf != "" && n.FilledWindowOf == string(p.params.Model)
 	calls := m.Calls
 	end := len(blocks) // behind the last block that is not thinking
 	for _, stored := range n.Content {
@@ -136,6 +152,10 @@ func (p *prompt) addAnswer(m session.Message, n native, mayHaveThinking bool) {
 			end = len(blocks)
 		case b.Type == "tool_use": // the host has removed the call from the message
 		case p.unpaired[b.ID] || p.unpaired[b.ToolUseID]:
+		case b.Type == "text" && len(b.Citations) > 0 && !samePrefix:
+			// Its sources may be gone, and the API refuses a citation without its source.
+			blocks = append(blocks, anthropic.NewTextBlock(b.Text))
+			end = len(blocks)
 		case isThinking(b.Type) && !thinkingIsValid:
 		case isThinking(b.Type):
 			p.hasThinking = true
@@ -169,20 +189,11 @@ func validID(id string) string {
 	return fmt.Sprintf("call_%x", sum[:12])
 }
 
-// markForCache asks the API to cache the prompt up to its end. The mark is on the last block, because
-// Bedrock refuses one on the request. It is set last, because it is no part of the digest.
-func (p *prompt) markForCache() {
-	content := p.params.Messages[len(p.params.Messages)-1].Content
-	mark := content[len(content)-1].GetCacheControl()
-	if mark != nil {
-		*mark = anthropic.NewCacheControlEphemeralParam()
-	}
-}
-
 // continuing returns the request that asks Claude to continue a paused answer with this content. If
 // there is none, it is the request for a new answer.
 func (p *prompt) continuing(content []block) anthropic.MessageNewParams {
 	params := p.params
+	params.Container = withContainer(params.Container, p.container)
 	if len(content) > 0 {
 		params.Messages = append(slices.Clip(params.Messages), anthropic.NewAssistantMessage(content...))
 	}

@@ -3,6 +3,8 @@ package kwanthropic
 import (
 	"slices"
 
+	"github.com/anthropics/anthropic-sdk-go"
+
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -43,4 +45,18 @@ func hasMoreThanResults(m session.Message) bool {
 		}
 	}
 	return m.Role != session.RoleTool || len(m.Content) > 0
+}
+
+// withContainer adds the ID of a container to the host's setting, unless that names a container.
+func withContainer(setting anthropic.MessageCreateParamsContainerUnion, id string) anthropic.MessageCreateParamsContainerUnion {
+	switch {
+	case id == "", setting.OfString.Valid():
+	case setting.OfContainers == nil:
+		setting.OfString = anthropic.String(id)
+	case !setting.OfContainers.ID.Valid(): // it only lists skills
+		named := *setting.OfContainers // all agents share the original
+		named.ID = anthropic.String(id)
+		setting.OfContainers = &named
+	}
+	return setting
 }

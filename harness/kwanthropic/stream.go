@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -29,7 +28,8 @@ type part struct {
 // request that fails before its stream begins, but not this, even if the error is "overloaded".
 const streamRetries = 3
 
-// receive sends a request, and passes the text of the response to show as it comes.
+// receive sends a request, and passes the text of the response to show as it comes. If the stream
+// breaks, it returns what has come so far together with the error.
 func receive(ctx context.Context, service anthropic.MessageService, params anthropic.MessageNewParams, show func(string)) (*part, error) {
 	for retries := 0; ; retries++ {
 		p, mayRepeat, err := receiveOnce(ctx, service, params, show)
@@ -58,7 +58,7 @@ func receiveOnce(ctx context.Context, service anthropic.MessageService, params a
 	for stream.Next() {
 		event := stream.Current()
 		if err := p.add(event); err != nil {
-			return nil, false, err
+			return p, false, err
 		}
 		if text := event.ContentBlock.Text + event.Delta.Text; text != "" {
 			hasShownText = true
@@ -69,9 +69,8 @@ func receiveOnce(ctx context.Context, service anthropic.MessageService, params a
 		}
 	}
 	err := cmp.Or(stream.Err(), io.ErrUnexpectedEOF)
-	apiErr, isFromAPI := errors.AsType[*anthropic.Error](err)
-	isInvalid := isFromAPI && apiErr.Type() == anthropic.ErrorTypeInvalidRequestError
-	return nil, !hasShownText && !isInvalid, fmt.Errorf("the stream has failed: %w", err)
+	_, rejected := rejectionIn(err)
+	return p, !hasShownText && !rejected, fmt.Errorf("the stream has failed: %w", err)
 }
 
 // add adds an event of the stream.
