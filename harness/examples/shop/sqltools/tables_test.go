@@ -37,6 +37,21 @@ func (d database) digest(names ...string) string {
 	return text
 }
 
+// addSchema creates a schema whose name begins with a prefix, and returns that name.
+func (d database) addSchema(prefix string) string {
+	d.t.Helper()
+	if !d.isPostgres {
+		d.run(`ATTACH ':memory:' AS ` + quote(prefix))
+		return prefix
+	}
+	name := prefix + "_" + strings.ToLower(rand.Text()) // other tests share the server
+	d.run("CREATE SCHEMA " + quote(name))
+	d.t.Cleanup(func() { d.run("DROP SCHEMA " + quote(name) + " CASCADE") })
+	return name
+}
+
+func quote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
+
 func forEachDatabase(t *testing.T, test func(*testing.T, database)) {
 	for driver, source := range map[string]string{"sqlite": ":memory:", "pgx": os.Getenv("SHOP_TEST_POSTGRES")} {
 		t.Run(driver, func(t *testing.T) {
@@ -45,13 +60,11 @@ func forEachDatabase(t *testing.T, test func(*testing.T, database)) {
 			}
 			db, err := sql.Open(driver, source)
 			require.NoError(t, err)
-			defer db.Close()
+			t.Cleanup(func() { db.Close() })
 			db.SetMaxOpenConns(1)
 			d := database{db, t, driver == "pgx"}
-			if d.isPostgres { // other tests share the server
-				own := "tables_" + strings.ToLower(rand.Text())
-				d.run("CREATE SCHEMA " + own)
-				defer d.run("DROP SCHEMA " + own + " CASCADE")
+			if d.isPostgres {
+				own := d.addSchema("tables")
 				d.run("SET search_path = " + own)
 			}
 			test(t, d)
@@ -119,6 +132,45 @@ func TestANameStaysAName(t *testing.T) {
 		assert.ErrorContains(t, err, "at least one table")
 		_, err = tooltest.Tables(nil, "order")
 		assert.ErrorContains(t, err, "needs a database")
+	})
+}
+
+func TestANameCanBeginWithASchema(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, d database) {
+		name := d.addSchema("auth") + ".users"
+		d.run(`CREATE TABLE users (name TEXT); INSERT INTO users VALUES ('ann')`)
+		d.run(`CREATE TABLE ` + name + ` (name TEXT); INSERT INTO ` + name + ` VALUES ('bob')`)
+		want := `{"` + name + `":{"bob":{"name":"bob"}},"users":{"ann":{"name":"ann"}}}`
+		assert.Equal(t, want, d.digest("users", name))
+
+		// A table that has the dot in its own name wins.
+		d.run(`CREATE TABLE ` + quote(name) + ` (name TEXT)`)
+		assert.Equal(t, `{"`+name+`":{}}`, d.digest(name))
+	})
+}
+
+func TestASchemaAndItsTableStayNames(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, d database) {
+		oddSchema, oddTable := d.addSchema(`My "old"`), `a"."b; --`
+		quoted := quote(oddSchema) + "." + quote(oddTable)
+		d.run(`CREATE TABLE ` + quoted + ` (id INT); INSERT INTO ` + quoted + ` VALUES (7)`)
+		assert.Contains(t, d.digest(oddSchema+"."+oddTable), `{"7":{"id":7}}`)
+
+		auth := d.addSchema("auth")
+		d.run(`CREATE TABLE ` + auth + `.users (id INT); CREATE TABLE users (id INT)`)
+		for _, name := range []string{
+			".", ".users", auth + ".", "missing.users", auth + ".users.id", auth + ".users\x00",
+			auth + `"."users`,
+			`"` + auth + `"."users"`,
+			auth + `.users" WHERE 1=1 --`,
+			auth + `.users"; DROP TABLE "users`,
+			`users" --.users`,
+			`users"; DROP TABLE users; --.users`,
+		} {
+			_, err := tooltest.Tables(d.DB, name)
+			assert.ErrorContains(t, err, "read table", name)
+		}
+		assert.Equal(t, `{"`+auth+`.users":{},"users":{}}`, d.digest("users", auth+".users"))
 	})
 }
 
