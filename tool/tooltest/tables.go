@@ -23,14 +23,15 @@ import (
 // its first column, and times are written as in RFC 3339. A time at midnight in UTC is written as a
 // plain date, such as 2026-01-02.
 //
-// If rows get the current time or a random ID, remove those with [World.Normalize]. That happens
-// only after the rows have been sorted, column by column. So the columns before such a value must
-// be enough to tell the rows apart. If they are not, pass the name of a view that leaves the value
-// out.
+// If rows get the current time or a random ID, replace those with [World.Normalize], but keep the
+// IDs and times of the fresh world and of the examples. Normalize runs only after the rows have
+// been sorted, column by column. So the columns before such a value must be enough to tell the rows
+// apart. If they are not, pass the name of a view that puts the value last. The page
+// tool/DECLARING.md shows such a function and such a view.
 //
 // Tables works with SQLite and PostgreSQL. It quotes each name, so spell the name as the database
-// stores it, which in PostgreSQL is usually in lower case. A name can begin with a schema and a dot,
-// as in auth.users. Only if a table has that dot in its own name, Tables reads that table instead.
+// stores it, which in PostgreSQL is usually in lower case. A name can begin with a schema and a
+// dot, as in auth.users. If a table has that whole text as its own name, Tables reads it instead.
 func Tables(db *sql.DB, names ...string) (string, error) {
 	if db == nil || len(names) == 0 {
 		return "", errors.New("tooltest.Tables needs a database and the name of at least one table")

@@ -46,8 +46,12 @@ type World[W any] struct {
 	// and a leading zero are always tried.
 	Spellings func(text string) []string
 
-	// Normalize removes what differs between two equal runs, such as new ids and times. Each text
+	// Normalize replaces what differs between two equal runs, such as new IDs and times. Each text
 	// and each JSON value of a result, and the digest, pass through it before they are compared.
+	//
+	// It must keep the IDs and times of the fresh world and of the examples. Otherwise a call that
+	// changes only such a value, like the owner of a record, seems to change nothing, and its wrong
+	// claims can pass. The page tool/DECLARING.md has a function for UUIDs and times.
 	Normalize func(text string) string
 
 	// Context adds what the tools expect in their context, such as a tenant or a directory. The
