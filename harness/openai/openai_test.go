@@ -74,7 +74,7 @@ func TestEveryServerIsUnderstood(t *testing.T) {
 			usage := session.Usage{Input: 120, Output: 40}
 			switch filepath.Base(file) { // recorded
 			case "llamacpp.txt":
-				usage = session.Usage{Input: 413, Output: 117}
+				usage = session.Usage{Input: 413, Output: 117, CacheRead: 412}
 			case "ollama.txt":
 				usage = session.Usage{Input: 278, Output: 10}
 			}
