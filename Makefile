@@ -79,9 +79,10 @@ servers:             ## lost updates and throughput with published MCP servers a
 
 SERVERS = @modelcontextprotocol/server-filesystem @modelcontextprotocol/server-memory
 
-sdks:                ## the model for Claude, and loops for three official SDKs, which take minutes to compile the first time
+sdks:                ## both versions of the model for Claude, and loops for three official SDKs, which take minutes to compile the first time
 	$(GO) -C harness/sdks test -p 1 ./...
 	$(GO) -C harness/kwanthropic test ./...
+	$(GO) -C harness/kwanthropic/v2 test ./...
 
 browser:             ## the page that shows a session, in Chromium; its tests are a module of their own
 	@test "$$(uname)" != Linux || command -v chromium >/dev/null || { apt-get update && apt-get install -y --no-install-recommends chromium fonts-dejavu-core; }

@@ -15,7 +15,7 @@ import (
 )
 
 // A Model returns the next message of a conversation, usually from a provider. Package openai has one
-// for OpenAI and compatible servers, and the module harness/kwanthropic has one for Claude.
+// for OpenAI and compatible servers, and the module harness/kwanthropic/v2 has one for Claude.
 //
 // To write another, follow these rules for the message that it returns:
 //

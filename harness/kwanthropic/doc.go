@@ -1,57 +1,10 @@
-// Package kwanthropic lets the agent of package harness use Claude, through Anthropic's SDK.
+// Package kwanthropic lets the agent of package harness use Claude, through version 1 of
+// Anthropic's SDK.
 //
-//	params := anthropic.MessageNewParams{Model: anthropic.ModelClaudeSonnet5_5, MaxTokens: 32000}
-//	model := kwanthropic.New(anthropic.NewClient().Messages, params)
-//	agent, err := harness.New(ctx, log, harness.Config{Model: model, Tools: tools})
+// It behaves as version 2 of this package describes, with two differences. Nothing limits how long
+// the server may stay silent, so give the turn's context a deadline. And a refusal has no error
+// value of its own.
 //
-// The client supplies the address, the credentials and the retries of failed requests. To use
-// Bedrock or Vertex, create the client with the SDK's option for that platform.
-//
-// The model streams its text and reports how many tokens it has used: [session.Usage] says what is
-// counted. It sends PNG, JPEG, GIF and WebP images and PDFs, and describes other files by their type
-// and size. It can continue a conversation that began with another provider.
-//
-// This package is a module of its own, so that only its users depend on the SDK. It is tested with
-// the real SDK against mocks that follow Anthropic's documentation. No live provider was asked.
-//
-// # Thinking
-//
-// Claude's thinking is stored in the session log and sent back unchanged, also after a restart. But
-// Anthropic accepts a block of thinking only if the instructions, the tools and all messages before
-// it are still the same. When one of them changes, for example because the agent has shortened the
-// conversation, the thinking after the change is left out and the session continues. So are the
-// citations after the change, because their sources may be gone.
-//
-// Such a change also empties the cache. So keep the instructions constant, and put details that
-// change, such as the date, into a message.
-//
-// # When an answer does not end normally
-//
-//   - If Claude pauses its turn while it uses Anthropic's own tools, such as web search, it is asked
-//     to continue, up to 10 times for one answer. A call of such a tool that never got its result,
-//     for example because the user wrote a message first, is left out of later requests. If such
-//     tools run in a container, the requests of the same turn name that container.
-//   - If the turn is cancelled while Claude is writing, the text so far is not stored.
-//   - If Claude refuses, the turn fails with an error that gives the reason. No call of that answer
-//     runs, and the answer is not added to the conversation. The message that caused the refusal
-//     stays, so you may need a new session or another model.
-//   - If the answer reaches MaxTokens, its last call does not run. An answer without calls ends the
-//     turn with [harness.ErrCutOff].
-//   - If a stream fails before any text has come, the request is sent up to three more times. If
-//     it fails later, the text so far is kept, no call runs, and the turn ends with ErrCutOff.
-//   - If the conversation is too long, the agent shortens it and asks again. The same happens if the
-//     window fills during an answer, unless some text has come. That answer then counts as cut off,
-//     and the agent shortens the conversation before its next request.
-//   - If the output does not match a strict schema, the answer counts as cut off, and no call runs.
-//   - If the API rejects an image or a PDF, the files that Claude has not seen yet are replaced by a
-//     short notice, in this and all later requests. If that does not help, the older files are
-//     replaced too. If there are too many files or PDF pages, the older ones are replaced first.
-//
-// # Limits
-//
-// Nothing limits how long the server may stay silent, so give the turn's context a deadline.
-//
-// Anthropic refuses a tool whose schema has anyOf, oneOf or allOf at the top, and with it the whole
-// request. Leave such a tool out with [tool.Filter]. The SDK's beta features use other types, and are
-// not available here.
+// Deprecated: Use [github.com/keywave-go/keywave/harness/kwanthropic/v2], which is for version 2 of
+// the SDK, and continues the same session logs. This version keeps working, but gets no more fixes.
 package kwanthropic

@@ -2,40 +2,43 @@ package kwanthropic_test
 
 import (
 	"context"
-	"errors"
 	"net/http"
-	"slices"
-	"strings"
-	"sync"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/anthropics/anthropic-sdk-go"
+	"github.com/anthropics/anthropic-sdk-go/option"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/internal/oddtools"
+	"github.com/keywave-go/keywave/harness/kwanthropic"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
 
-var hello = []session.Message{{Role: session.RoleUser, Content: tool.Text("Hello").Content}}
+// These tests only show that this version still works with the main module. The others are in v2.
 
-func TestOddTools(t *testing.T) {
-	cases := slices.Concat(oddtools.Schemas, oddtools.Results)
-	cases = append(cases, oddtools.BrokenImage, oddtools.Alternatives.Refused(), oddtools.Tuple.Refused())
-	oddtools.Anthropic.Test(t, cases, func(_ context.Context, url string, tools tool.Tools) (string, error) {
-		return ask(t, newLog(t), newModel(url, http.DefaultClient, plain), tools)
+func newAgent(t *testing.T, url string, client *http.Client, tools tool.Tools) *harness.Agent {
+	sdk := anthropic.NewClient(option.WithoutEnvironmentDefaults(),
+		option.WithBaseURL(url), option.WithHTTPClient(client), option.WithAPIKey("key"))
+	model := kwanthropic.New(sdk.Messages, anthropic.MessageNewParams{Model: "m", MaxTokens: 1000})
+	log := session.OpenMemory()
+	t.Cleanup(func() { assert.NoError(t, log.Close()) })
+	agent, err := harness.New(t.Context(), log, harness.Config{Model: model, Tools: tools})
+	require.NoError(t, err)
+	return agent
+}
+
+func TestOddResults(t *testing.T) {
+	oddtools.Anthropic.Test(t, oddtools.Results, func(ctx context.Context, url string, tools tool.Tools) (string, error) {
+		return newAgent(t, url, http.DefaultClient, tools).Ask(ctx, "Go.")
 	})
 }
 
 func TestMishaps(t *testing.T) {
 	oddtools.Anthropic.TestMishaps(t, func(t *testing.T, client *http.Client, tools tool.Tools) oddtools.Say {
-		config := harness.Config{Model: newModel(oddtools.URL, client, plain), Tools: tools}
-		agent, err := harness.New(t.Context(), newLog(t), config)
-		require.NoError(t, err)
+		agent := newAgent(t, oddtools.URL, client, tools)
 		return func(ctx context.Context, text string) error {
 			_, err := agent.Ask(ctx, text)
 			return err
@@ -43,199 +46,11 @@ func TestMishaps(t *testing.T) {
 	})
 }
 
-func TestTextIsStreamedAndCachedTokensAreCounted(t *testing.T) {
-	c := &claude{t: t, replies: []string{says("pause_turn", text("One, "), search), says("end_turn", text("two."))}}
-	var streamed []string
-	stream := func(text string) { streamed = append(streamed, text) }
-	m, err := c.model(plain)(t.Context(), harness.Request{Messages: hello, Stream: stream})
-	require.NoError(t, err)
-	assert.Equal(t, []string{"One, ", "two."}, streamed)
-	assert.Equal(t, "One, two.", m.Text())
-	assert.Equal(t, session.Usage{Input: 100, Output: 80, CacheRead: 90, CacheWrite: 5}, m.Usage)
-	assert.Contains(t, c.last(), encode(search)+`],"role":"assistant"}]`)
-}
-
-// After each ending, the next turn must work too.
-func TestEndings(t *testing.T) {
-	half := started + pieces(text("Half"), use("a", "read"))
-	malformed := object{"type": "tool_use", "id": "b", "name": "read", "input": `{"q":"x`}
-	unsigned := object{"type": "thinking", "thinking": "Hm", "signature": ""}
-	invalid := event(object{"type": "error", "error": object{"type": "invalid_request_error", "message": "No."}})
-	explained := strings.Replace(says("refusal"), `"stop_reason"`,
-		`"stop_details":{"category":"cyber","explanation":"It could do harm."},"stop_reason"`, 1)
-	for name, c := range map[string]struct {
-		replies     []string // of the first turn
-		answer, err string
-		ran         int
-		has, lacks  string // in the request of the next turn
-	}{
-		"overloaded":        {replies: []string{started + overloaded, done}, answer: "Done."},
-		"broken early":      {replies: []string{started + pieces(use("a", "read")), done}, answer: "Done."},
-		"always overloaded": {replies: slices.Repeat([]string{started + overloaded}, 4), err: "Overloaded"},
-		"invalid":           {replies: []string{started + invalid}, err: "No."},
-		"broken after text": {replies: []string{half + overloaded}, answer: "Half", err: "cut off", has: "Half", lacks: "tool_use"},
-		"pause": {
-			replies: []string{says("pause_turn", text("Wait. "), search), started + overloaded, says("end_turn", found, text("Done."))},
-			answer:  "Wait. Done.", has: "server_tool_use",
-		},
-		"endless pause": {replies: slices.Repeat([]string{says("pause_turn", search)}, 11), err: "pause_turn", lacks: "server_tool_use"},
-		"refusal":       {replies: []string{explained}, err: "refusal (cyber): It could do harm."},
-		"late refusal": {
-			replies: []string{says("refusal", text("Sure"), use("a", "read"), use("b", "read"))},
-			err:     "refusal", lacks: "Sure",
-		},
-		"schema not kept": {
-			replies: []string{says("schema_enforcement_failed", use("a", "read"), use("b", "read")), done},
-			answer:  "Done.",
-		},
-		"fallback": {
-			replies: []string{says("tool_use", use("a", "read"), object{"type": "fallback"}, use("b", "read")), done},
-			answer:  "Done.", ran: 1, has: `"id":"b"`, lacks: `"id":"a"`,
-		},
-		"limit in a call": {
-			replies: []string{says("max_tokens", use("a", "read"), malformed), done},
-			answer:  "Done.", ran: 1, has: "ended before the call was complete",
-		},
-		"limit behind a call": {replies: []string{says("max_tokens", use("a", "read"), unsigned), done}, answer: "Done.", lacks: "Hm"},
-		"limit in a search":   {replies: []string{says("max_tokens", text("Half"), search)}, answer: "Half", err: "cut off", has: "Half", lacks: "server_tool_use"},
-		"limit in thinking":   {replies: []string{says("max_tokens", unsigned)}, err: "cut off", lacks: "Hm"},
-		"blank before a call": {replies: []string{says("tool_use", text("\n\n"), use("a", "read")), done}, answer: "Done.", ran: 1},
-		"search beside a call": {
-			replies: []string{says("tool_use", search, use("a", "read")), says("end_turn", found, text("Done."))},
-			answer:  "Done.", ran: 1, has: "web_search_tool_result",
-		},
-		"limit behind a search result": {
-			replies: []string{says("tool_use", search, use("a", "read")), says("max_tokens", found, text("Half"))},
-			answer:  "Half", err: "cut off", ran: 1, has: "Half", lacks: "server_tool_use",
-		},
-		"limit in a blank text": {replies: []string{says("max_tokens", text(" "))}, answer: " ", err: "cut off", lacks: "assistant"},
-		"malformed arguments":   {replies: []string{says("tool_use", malformed), done}, answer: "Done.", has: "arguments are invalid"},
-		"empty":                 {replies: []string{says("end_turn", text(" "))}, answer: " ", lacks: "assistant"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				server := &claude{t: t, replies: append(c.replies, done)}
-				ran := 0
-				log, model := newLog(t), server.model(plain)
-				tools := toolsOf(t, func() tool.Result { ran++; return ok() }, "read")
-				answer, err := ask(t, log, model, tools)
-				if c.err == "" {
-					require.NoError(t, err)
-				} else {
-					require.ErrorContains(t, err, c.err)
-				}
-				assert.Equal(t, c.answer, answer)
-				assert.Equal(t, c.ran, ran)
-				assert.Len(t, server.accepted, len(c.replies))
-
-				mustAsk(t, log, model, tools)
-				assert.Empty(t, server.refusals)
-				assert.Contains(t, server.last(), c.has)
-				if c.lacks != "" {
-					assert.NotContains(t, server.last(), c.lacks)
-				}
-			})
-		})
-	}
-}
-
-func TestABrokenStreamKeepsItsUsage(t *testing.T) {
-	for _, replies := range [][]string{
-		{started + pieces(text("Half")) + overloaded},
-		{says("pause_turn", text("Half"), search), overloaded},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			c := &claude{t: t, replies: replies}
-			m, err := c.model(plain)(t.Context(), harness.Request{Messages: hello, Stream: func(string) {}})
-			require.NoError(t, err)
-			assert.Equal(t, session.Usage{Input: 100, Output: 40 * (len(replies) - 1), CacheRead: 90, CacheWrite: 5}, m.Usage)
-		})
-	}
-}
-
-func TestACancelEndsTheWaitForARetry(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := &claude{t: t, replies: []string{started + overloaded}}
-		stopped := errors.New("stopped")
-		ctx, cancel := context.WithTimeoutCause(t.Context(), time.Second/2, stopped)
-		defer cancel()
-		start := time.Now()
-		_, err := c.model(plain)(ctx, harness.Request{Messages: hello})
-		assert.Equal(t, stopped, err)
-		assert.Equal(t, time.Second/2, time.Since(start))
-	})
-}
-
 func TestAPromptThatIsTooLongIsErrTooLong(t *testing.T) {
-	c := &claude{t: t, reject: func(string) string { return "prompt is too long: 200001 tokens, with images" }}
-	withImage := []session.Message{{Role: session.RoleUser, Content: []tool.Block{png("a")}}}
-	_, err := c.model(plain)(t.Context(), harness.Request{Messages: withImage})
+	server := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		const body = `{"type":"error","error":{"type":"invalid_request_error","message":"prompt is too long"}}`
+		http.Error(w, body, http.StatusBadRequest)
+	})
+	_, err := newAgent(t, oddtools.URL, oddtools.Client(server), nil).Ask(t.Context(), "Go.")
 	assert.ErrorIs(t, err, harness.ErrTooLong)
-	assert.Len(t, c.refusals, 1)
-}
-
-func TestTheConversationIsCached(t *testing.T) {
-	own, full, instructed := plain, plain, plain
-	instructed.System = []anthropic.TextBlockParam{{Text: "Be kind."}, {Text: "Be brief."}}
-	own.CacheControl = anthropic.CacheControlEphemeralParam{TTL: anthropic.CacheControlEphemeralTTLTTL1h}
-	marked := anthropic.TextBlockParam{Text: "Be brief.", CacheControl: anthropic.NewCacheControlEphemeralParam()}
-	full.System = slices.Repeat([]anthropic.TextBlockParam{marked}, 4)
-	partly := plain
-	partly.System = []anthropic.TextBlockParam{marked, {Text: "Today is Monday."}}
-	for _, c := range []struct {
-		params anthropic.MessageNewParams
-		marks  int
-		want   string
-	}{
-		{plain, 2, `{"cache_control":{"type":"ephemeral"},"content":[{"text":"ok"`},
-		{plain, 2, `"tools":[{` + cacheMark},
-		{instructed, 2, `{` + cacheMark + `,"text":"Be brief."`},
-		{partly, 2, `{"text":"Today is Monday."`},
-		{own, 1, `{"cache_control":{"ttl":"1h","type":"ephemeral"},"max_tokens"`},
-		{full, 4, `"system":[{"cache_control"`},
-	} {
-		server := &claude{t: t, steps: 2}
-		mustAsk(t, newLog(t), server.model(c.params), toolsOf(t, ok, "read"))
-		assert.Equal(t, c.marks, strings.Count(server.last(), "cache_control"))
-		assert.Contains(t, server.last(), c.want)
-	}
-}
-
-func TestAgentsShareTheParamsWithoutChangingThem(t *testing.T) {
-	params := plain
-	params.Tools = append(make([]anthropic.ToolUnionParam, 0, 9),
-		anthropic.ToolUnionParam{OfWebSearchTool20250305: new(anthropic.WebSearchTool20250305Param)})
-	params.Messages = append(make([]anthropic.MessageParam, 0, 9), anthropic.NewUserMessage(anthropic.NewTextBlock("Example.")))
-	params.System = []anthropic.TextBlockParam{{Text: "Be brief."}}
-	whole := func() string { return encode(params.Tools[:9]) + encode(params.Messages[:9]) + encode(params.System) }
-	before := whole()
-	var agents sync.WaitGroup
-	for range 4 {
-		agents.Go(func() {
-			c := &claude{t: t}
-			_, err := ask(t, newLog(t), c.model(params), toolsOf(t, ok, "read"))
-			assert.NoError(t, err)
-			assert.Regexp(t, `"Example\.".*"cache_control".*"Go\.".*"web_search".*"read"`, c.last())
-		})
-	}
-	agents.Wait()
-	assert.Equal(t, before, whole())
-}
-
-func TestAConversationOfAnotherProviderContinues(t *testing.T) {
-	other := func(_ context.Context, r harness.Request) (session.Message, error) {
-		if len(r.Messages) > 1 {
-			return session.Message{Content: tool.Text("Done.").Content, Native: []byte(`["secret"]`)}, nil
-		}
-		calls := []tool.Call{{ID: "functions.read:0", Name: "read"}, {ID: "functions.read.0", Name: "read"}}
-		return session.Message{Content: tool.Text("\n").Content, Calls: calls, Native: []byte(`{"server":"x","reasoning":"secret"}`)}, nil
-	}
-	c, log, tools := &claude{t: t}, newLog(t), toolsOf(t, ok, "read")
-	mustAsk(t, log, other, tools)
-	mustAsk(t, log, c.model(plain), tools)
-	mustAsk(t, log, c.model(plain), tools)
-	assert.Empty(t, c.refusals)
-	assert.Equal(t, 1, c.thinking)
-	assert.NotContains(t, c.last(), "secret")
-	assert.Equal(t, 4, strings.Count(c.last(), `id":"call_`))
 }

@@ -25,7 +25,7 @@
 // Images and thought signatures are sent, but PDFs are not. For Vertex, pass a Client that renews
 // its tokens.
 //
-// For Claude, use the module harness/kwanthropic. Anthropic's own compatible endpoint is meant only
+// For Claude, use the module harness/kwanthropic/v2. Anthropic's own compatible endpoint is meant only
 // for trying its models, and does not cache the conversation.
 //
 // # Failures

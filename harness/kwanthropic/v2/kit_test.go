@@ -11,14 +11,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/anthropics/anthropic-sdk-go"
-	"github.com/anthropics/anthropic-sdk-go/option"
+	"github.com/anthropics/anthropic-sdk-go/v2"
+	"github.com/anthropics/anthropic-sdk-go/v2/option"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/internal/oddtools"
-	"github.com/keywave-go/keywave/harness/kwanthropic"
+	"github.com/keywave-go/keywave/harness/kwanthropic/v2"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )

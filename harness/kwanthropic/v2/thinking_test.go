@@ -6,10 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/anthropics/anthropic-sdk-go"
+	"github.com/anthropics/anthropic-sdk-go/v2"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -77,16 +78,39 @@ func TestAnErrorAboutThinkingThatWasNotSentIsReturned(t *testing.T) {
 	assert.Len(t, c.refusals, 1)
 }
 
-// The log has rejected thinking, a rejected image, and then two answers with valid thinking.
-func TestAStoredSessionContinuesWithItsThinking(t *testing.T) {
-	stored, err := os.ReadFile("testdata/session.jsonl")
+func openCopy(t *testing.T, name string) *session.Log {
+	stored, err := os.ReadFile(name)
 	require.NoError(t, err)
 	path := filepath.Join(t.TempDir(), "log.jsonl")
 	require.NoError(t, os.WriteFile(path, stored, 0o600))
 	log, err := session.Open(path)
 	require.NoError(t, err)
-	defer log.Close()
+	t.Cleanup(func() { assert.NoError(t, log.Close()) })
+	return log
+}
 
+// The log ends with a search that is still open in its container.
+func TestAStoredSessionOfVersion1KeepsItsThinkingContainerAndUsage(t *testing.T) {
+	params := plain
+	params.System = []anthropic.TextBlockParam{{Text: "Be brief."}}
+	params.Messages = []anthropic.MessageParam{anthropic.NewUserMessage(anthropic.NewTextBlock("Example."))}
+	c := &claude{t: t, replies: []string{says("end_turn", found, text("Done."))}}
+	log := openCopy(t, "testdata/container.jsonl")
+	agent, err := harness.New(t.Context(), log, harness.Config{Model: c.model(params), Tools: toolsOf(t, ok, "read")})
+	require.NoError(t, err)
+	_, err = agent.Continue(t.Context())
+	require.NoError(t, err)
+	assert.Empty(t, c.refusals)
+	assert.Equal(t, 3, c.thinking)
+	assert.Contains(t, c.last(), `"container":"box"`)
+	log.View(func(v *session.View) {
+		assert.Equal(t, session.Usage{Input: 600, Output: 240, CacheRead: 540, CacheWrite: 30}, v.Usage)
+	})
+}
+
+// The log has rejected thinking, a rejected image, and then two answers with valid thinking.
+func TestAStoredSessionContinuesWithItsThinking(t *testing.T) {
+	log := openCopy(t, "testdata/session.jsonl")
 	c := &claude{t: t, reject: rejecting(png("bad"))}
 	mustAsk(t, log, c.model(plain), toolsOf(t, ok, "read"))
 	assert.Empty(t, c.refusals)

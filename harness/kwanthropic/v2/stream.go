@@ -1,0 +1,127 @@
+package kwanthropic
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"strings"
+	"time"
+
+	"github.com/anthropics/anthropic-sdk-go/v2"
+
+	"github.com/keywave-go/keywave/tool"
+)
+
+// A part is the response to one request.
+type part struct {
+	anthropic.Message
+
+	// malformed has the arguments that are not JSON, by the ID of their call. The SDK replaces them
+	// with {}, and a tool whose arguments are all optional would run with that.
+	malformed map[string]string
+}
+
+// streamRetries is how often a request is repeated after its stream has failed. The SDK repeats a
+// request that fails before its stream begins, but not this, even if the error is "overloaded".
+const streamRetries = 3
+
+// receive sends a request, and passes the text of the response to show as it comes. If the stream
+// breaks, it returns what has come so far together with the error.
+func receive(ctx context.Context, service anthropic.MessageService, params anthropic.MessageNewParams, show func(string)) (*part, error) {
+	for retries := 0; ; retries++ {
+		p, mayRepeat, err := receiveOnce(ctx, service, params, show)
+		if !mayRepeat || retries == streamRetries {
+			return p, err
+		}
+		pause := time.Second << retries
+		jitter := rand.N(pause / 2) // or agents that have failed together would come back together
+		select {
+		case <-time.After(pause + jitter):
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+	}
+}
+
+// receiveOnce is one attempt of receive. After an error, it reports whether another attempt makes sense.
+func receiveOnce(ctx context.Context, service anthropic.MessageService, params anthropic.MessageNewParams, show func(string)) (_ *part, mayRepeat bool, _ error) {
+	stream := service.NewStreaming(ctx, params)
+	defer stream.Close()
+	if err := stream.Err(); err != nil { // the SDK has made its own retries
+		return nil, false, err
+	}
+	p := &part{malformed: map[string]string{}}
+	hasShownText := false
+	for stream.Next() {
+		event := stream.Current()
+		if err := p.add(event); err != nil {
+			return p, false, err
+		}
+		if text := event.ContentBlock.Text + event.Delta.Text; text != "" {
+			hasShownText = true
+			show(text)
+		}
+		if event.Type == "message_stop" {
+			return p, false, nil
+		}
+	}
+	err := cmp.Or(stream.Err(), io.ErrUnexpectedEOF)
+	_, rejected := rejectionIn(err)
+	return p, !hasShownText && !rejected, fmt.Errorf("the stream has failed: %w", err)
+}
+
+// add adds an event of the stream.
+func (p *part) add(event anthropic.MessageStreamEventUnion) error {
+	for i, b := range p.Content {
+		// At these events, the SDK replaces the arguments.
+		ends := event.Type == "message_stop" || event.Type == "content_block_stop" && event.Index == int64(i)
+		if ends && b.Type == "tool_use" && !json.Valid(b.Input) {
+			p.malformed[b.ID] = string(b.Input)
+		}
+	}
+	return p.Accumulate(event)
+}
+
+// calls returns the calls of the response, with the arguments as Claude wrote them.
+func (p *part) calls() ([]tool.Call, error) {
+	calls, err := tool.ParseCalls([]byte(p.RawJSON()))
+	for i, c := range calls {
+		calls[i].Arguments = cmp.Or(p.malformed[c.ID], c.Arguments)
+	}
+	return calls, err
+}
+
+func (p *part) isCutOff() bool {
+	switch p.StopReason {
+	case anthropic.StopReasonEndTurn, anthropic.StopReasonToolUse, anthropic.StopReasonStopSequence:
+		return false
+	}
+	return true
+}
+
+// contentToReturn returns the blocks of the response that belong in later requests.
+func (p *part) contentToReturn() (content []anthropic.ContentBlockParamUnion) {
+	lastFallback := -1
+	for i, b := range p.Content {
+		if b.Type == "fallback" {
+			lastFallback = i
+		}
+	}
+	for i, b := range p.Content {
+		// Before a fallback, another model has refused. Its calls do not run, so they get no results.
+		isWithdrawn := i < lastFallback && (b.Type == "tool_use" || isThinking(b.Type))
+		isBlank := b.Type == "text" && strings.TrimSpace(b.Text) == ""
+		isUnsigned := b.Type == "thinking" && b.Signature == ""
+		if !isWithdrawn && !isBlank && !isUnsigned {
+			content = append(content, b.ToParam())
+		}
+	}
+	return content
+}
+
+func isThinking(blockType string) bool {
+	return blockType == "thinking" || blockType == "redacted_thinking"
+}
