@@ -45,6 +45,7 @@ func Parse(data []byte) (Rules, error) {
 	var r Rules
 	if err == nil {
 		err = strict.Unmarshal(data, &r, strict.RejectUnknownMembers(true))
+		err = explain(err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("rules: %w", err)

@@ -147,10 +147,17 @@ func TestAgents(t *testing.T) {
 
 func TestParseRefuses(t *testing.T) {
 	for config, want := range map[string]string{
-		`{`:                      "unexpected EOF",
-		`{"a": {"read": []}}`:    `unknown object member name "read"`,
-		`{"a": {}, "a": {}}`:     `duplicate object member name "a"`,
-		`{"a": {"free": "yes"}}`: `"/a/free"`,
+		`{`:                                 "unexpected EOF",
+		`{"a": {"read": []}}`:               `rule "a": unknown setting "read"; the valid settings are reads, writes, readsIf, free, makesCalls, immediate`,
+		`{"a": {"reads": [{"file": "p"}]}}`: `rule "a": unknown setting "file" in "reads"; the valid settings are path, default,`,
+		`{"a": {"reads": {"path": "p"}}}`:   `"/a/reads" must be a list, in which each entry is an object with some of the settings path,`,
+		`{"a": {"reads": [{"key": 1}]}}`:    `"/a/reads/0/key" must be a string`,
+		`{"a": {"readsIf": []}}`:            `"/a/readsIf" must be an object`,
+		`{"a": {"readsIf": {"n": 1e999}}}`:  `must be a number that is not too large`,
+		`{"a": "reads"}`:                    `rule "a": the value at "/a" must be an object with some of the settings reads,`,
+		`[]`:                                `must be an object that has a rule for each name`,
+		`{"a": {}, "a": {}}`:                `duplicate object member name "a"`,
+		`{"a": {"free": "yes"}}`:            `"/a/free" must be true or false`,
 		`{"a": {"free": true, "reads": [{"path": "p"}]}}`: "a: a free call does not read or write",
 		`{"a": {"reads": [{"of": "p"}]}}`:                 "a: each use needs one of path, patch, url and key",
 		`{"a": {"reads": [{"path": "p", "url": "u"}]}}`:   "each use needs one of",

@@ -55,7 +55,8 @@ func (c *agentCommand) Run(ctx context.Context, out output) error {
 	switch {
 	case !isNew || c.Task != "" || host.Screen.Interactive():
 	case c.Log == "":
-		return errors.New("say what the agent shall do, use --continue, or name the --log of a session that shall go on")
+		return errors.New("without a terminal, the agent needs a task: pass one as an argument, " +
+			"or continue a session with --continue or --log FILE")
 	default:
 		return fmt.Errorf("%s does not exist: to start a session, say what the agent shall do", c.Log)
 	}

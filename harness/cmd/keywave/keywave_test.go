@@ -146,7 +146,7 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 		"log message.json":                   "not a readable session log",
 		"run --dir . --limit 0 message.json": "at least one call",
 		"agent --dir . Go":                   "export OPENAI_BASE_URL=http://localhost:11434/v1 OPENAI_MODEL=qwen3",
-		"agent --dir . --model m --base-url http://localhost": "--log of a session that shall go on",
+		"agent --dir . --model m --base-url http://localhost": "continue a session with --continue or --log FILE",
 		"agent --dir . --key-file none Go":                    "key of the server: open none: " + syscall.ENOENT.Error(),
 		"agent --dir . --mcp none Go":                         "read MCP servers: open none: " + syscall.ENOENT.Error(),
 	} {

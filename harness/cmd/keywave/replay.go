@@ -95,7 +95,11 @@ type recordedLogs struct {
 // noCalls returns the error for logs from which no call was read.
 func (l *recordedLogs) noCalls() error {
 	if len(l.unread) == 0 {
-		return fmt.Errorf("there are no logs with tool calls in %s. %s", strings.Join(firstOf(l.paths, 3), ", "), howToConvert)
+		var quoted []string
+		for _, path := range l.paths {
+			quoted = append(quoted, `"`+path+`"`) // not with %q, which doubles the backslashes of Windows
+		}
+		return fmt.Errorf("there are no logs with tool calls in %s. %s", strings.Join(firstOf(quoted, 3), ", "), howToConvert)
 	}
 	err := fmt.Errorf("no tool calls could be read: %s", strings.Join(firstOf(l.unread, 3), "; "))
 	if l.mayNeedConverting {
