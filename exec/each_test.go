@@ -58,7 +58,7 @@ func writer(name, key string, body func(context.Context) error) work {
 func failsAtOnce(context.Context) error  { return errTest }
 func panicsAtOnce(context.Context) error { panic("broken") }
 
-func TestEachDeliversInOrderWhileCallsRun(t *testing.T) {
+func TestE22EachDeliversInOrderWhileCallsRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var h host
 		nested := func(context.Context) error { return &exec.NotRunError{Cause: errTest} }
@@ -74,7 +74,7 @@ func TestEachDeliversInOrderWhileCallsRun(t *testing.T) {
 	})
 }
 
-func TestEachTellsTheTruthAfterACancel(t *testing.T) {
+func TestE22EachTellsTheTruthAfterACancel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -95,7 +95,7 @@ type unreachable struct{ exec.Domain }
 
 func (unreachable) Enqueue(exec.Request) (exec.Lease, error) { return nil, errTest }
 
-func TestEachAnswersEveryCallWhenTheLaneCannotWork(t *testing.T) {
+func TestE22EachAnswersEveryCallWhenTheLaneCannotWork(t *testing.T) {
 	noneRan := []string{"0s a: not run", "0s b: not run", "0s c: not run"}
 	noTenant := exec.Tenant(func(context.Context) (string, error) { return "", errTest })
 	for name, c := range map[string]struct {
@@ -123,7 +123,7 @@ func TestEachAnswersEveryCallWhenTheLaneCannotWork(t *testing.T) {
 	}
 }
 
-func TestEachAnswersEveryCallWhenTheHostPanics(t *testing.T) {
+func TestE22EachAnswersEveryCallWhenTheHostPanics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var h host
 		err := h.each(t.Context(), []work{writer("a", "x", takes(0)), {tool: "unknown"}})

@@ -277,12 +277,12 @@ func (j *job) boundID(nonce, scope, arguments string) string {
 
 // postpone makes the call pending.
 func (j *job) postpone() {
-	const inBody = "a call that a tool or a program makes cannot wait for a later answer; call it directly"
+	obstacle := j.lane.cannotPostpone
 	switch {
-	case j.lane.parent != nil && j.handOver.isOut():
-		j.refuse(Interrupted, inBody)
-	case j.lane.parent != nil:
-		j.refuse(ApprovalUnavailable, inBody)
+	case obstacle != "" && j.handOver.isOut():
+		j.refuse(Interrupted, obstacle)
+	case obstacle != "":
+		j.refuse(ApprovalUnavailable, obstacle)
 	case j.handOver.isOut(): // it is decided that the call may run, so later questions need not wait
 		j.refuse(Pending, nil)
 	default:
@@ -305,7 +305,7 @@ func (j *job) takeAnswer(a Answer) {
 	}
 	err = fmt.Errorf("answer of Approve about %s: %w", j.name, err)
 	switch {
-	case j.lane.parent == nil:
+	case j.lane.cannotPostpone == "":
 		j.lane.misfit.CompareAndSwap(nil, &err)
 		j.postpone()
 	case j.handOver.isOut():

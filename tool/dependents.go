@@ -19,6 +19,7 @@ type failure struct {
 type cause struct {
 	index int
 	name  string
+	id    string // if it is set, the model reads it instead of a number
 }
 
 // changes reports whether the call can change something.
@@ -43,7 +44,7 @@ func (j *job) noteFailure() *failure {
 	if !l.pipeline.SkipDependents || !failed || !j.changes() {
 		return nil
 	}
-	f := failure{j.index, j.call.Class, cause{j.index, clip.Shorten(j.name, 100)}}
+	f := failure{j.index, j.call.Class, cause{index: j.index, name: clip.Shorten(j.name, 100)}}
 	if j.decision.behindFailure != nil {
 		f.cause = *j.decision.behindFailure
 	}
@@ -78,6 +79,9 @@ func (j *job) blame() string {
 
 // describeCause returns a text such as "call 2, refund".
 func (j *job) describeCause(c cause) string {
+	if c.id != "" {
+		return fmt.Sprintf("call %s, %s", clip.Shorten(c.id, 100), c.name)
+	}
 	number := c.index + 1
 	if j.lane.parent == nil && j.message.seen == j.message.first {
 		number -= j.message.seen // a model counts the calls of each message from 1

@@ -22,7 +22,8 @@
 // too, pass the option [exec.In].
 //
 // If finding the claims takes a query, use [Spec.ClassifyContext]. Package tooltest finds wrong
-// declarations. Package harness has the whole loop around the model.
+// declarations. Package harness has the whole loop around the model. If the model keeps working
+// while its calls run, use an [Async] instead of Run.
 //
 // # Policies, approvals and middleware
 //

@@ -12,22 +12,24 @@ import (
 //
 // # The life of a call
 //
-//			            ┌─ Prepare ─┬──────────────────────────── Run ──┐
-//			Submit ─────┤           ├─ Approve: ask a person ──── Run ──┤
-//			Resume ─────┤           ├─ Approve: (ask,) hand out ────────┼─ Settled ─ Commit
-//			            │           └─ refuse ──────────────────────────┤
-//			            └─ cancelled before its turn ───────────────────┘
+//	            ┌─ Prepare ─┬──────────────────────────── Run ──┐
+//	Submit ─────┤           ├─ Approve: ask a person ──── Run ──┤
+//	Resume ─────┤           ├─ Approve: (ask,) hand out ────────┼─ Settled ─ Commit
+//	            │           └─ refuse ──────────────────────────┤
+//	            └─ cancelled before its turn ───────────────────┘
 //
-//		 1. Lookup and Classify give the call its tool and its claims (binding.go). The lane repeats them
-//		    while the call waits for its turn.
-//		 2. Prepare checks the earlier calls and asks the policy (decide.go). The lane calls it again if
-//		    the call has waited since.
-//		 3. Approve asks a person if the policy wants that (approve.go). If the tool is external, Approve
-//		    then hands the call out and waits for its result (external.go). Such a call skips step 4.
-//		 4. Run runs the middleware and the body (body.go).
-//		 5. Settled turns what has happened into a result. Commit reviews that result and delivers it, in
-//		    the model's order (settle.go). Every call gets here, from whichever step it has stopped in,
-//	    unless the lane fails. [Lane.complete] then gives it a result.
+// The steps are these:
+//
+//  1. Lookup and Classify give the call its tool and its claims (binding.go). The lane repeats them
+//     while the call waits for its turn.
+//  2. Prepare checks the earlier calls and asks the policy (decide.go). The lane calls it again if
+//     the call has waited since.
+//  3. Approve asks a person if the policy wants that (approve.go). If the tool is external, Approve
+//     then hands the call out and waits for its result (external.go). Such a call skips step 4.
+//  4. Run runs the middleware and the body (body.go).
+//  5. Settled turns what has happened into a result. Commit reviews that result and delivers it, in
+//     the model's order (settle.go). Every call gets here, from whichever step it has stopped in,
+//     unless the lane fails. [Lane.complete] then gives it a result.
 //
 // A call pauses if its answer is postponed, or if it conflicts with an earlier call that has paused.
 // To the lane, that is a refusal like any other: the job ends, and its result has the code [Pending].
@@ -57,6 +59,7 @@ import (
 // may then write and the other may read is atomic or has a lock.
 //
 // [Pipeline.Finish] makes jobs without a lane, and its caller is both their creator and their driver.
+// In the lane of an [Async], an [asyncJob] stands in for each job.
 type job struct {
 	// The creator sets these, and they never change.
 	lane    *Lane
@@ -100,6 +103,9 @@ func (j *job) observe(ctx context.Context, e Event) error {
 	e.Call, e.Time, e.Message, e.Submitted = j.call, time.Now(), j.lane.number, j.made
 	ctx = exec.WithoutChecks(context.WithoutCancel(ctx))
 	_, err := safely(func() (struct{}, error) { return struct{}{}, observe(ctx, e) })
+	if err != nil {
+		j.lane.noteStop(err)
+	}
 	return err
 }
 

@@ -58,16 +58,7 @@ func (p *Pipeline) Run(ctx context.Context, t Tools, calls []Call, opts ...exec.
 func (l *Lane) complete(results []Result) error {
 	err := l.Close()
 	for i, j := range l.jobs { // the lane has failed before their commits
-		switch {
-		case j.resumption.wasFinished:
-			results[i] = j.ending.result
-		case j.execution.bodyStarted.Load():
-			results[i] = ended(Withheld, j.name, err)
-		case j.handOver.isOut():
-			results[i] = ended(Interrupted, j.name, err)
-		default:
-			results[i] = ended(NotRun, j.name, err)
-		}
+		results[i] = j.undelivered(err)
 	}
 	pending := slices.ContainsFunc(results, func(r Result) bool { return r.Code == Pending && r.Pending != nil })
 	switch {
@@ -77,6 +68,19 @@ func (l *Lane) complete(results []Result) error {
 		return ErrPending
 	}
 	return errors.Join(err, ErrPending)
+}
+
+// undelivered returns the result of a call whose lane has failed with err before its commit.
+func (j *job) undelivered(err error) Result {
+	switch {
+	case j.resumption.wasFinished:
+		return j.ending.result
+	case j.execution.bodyStarted.Load():
+		return ended(Withheld, j.name, err)
+	case j.handOver.isOut():
+		return ended(Interrupted, j.name, err)
+	}
+	return ended(NotRun, j.name, err)
 }
 
 // Classify returns how calls may overlap, without running them. If a call is exclusive because something is wrong with it,
@@ -131,6 +135,9 @@ type Lane struct {
 
 	judging chan struct{}         // is full while the policy is called
 	misfit  atomic.Pointer[error] // the first answer of Approve that was of the wrong kind
+	stopped atomic.Pointer[error] // the first failure of Observe or abandoned body; no call starts after it
+
+	cannotPostpone string // why the questions of the lane need their answers now; empty: they do not
 
 	mu   sync.Mutex
 	jobs map[int]*job // by their index, until they are committed
@@ -153,6 +160,7 @@ func (p *Pipeline) Open(ctx context.Context, t Tools, opts ...exec.Option) (*Lan
 		l.parent, l.pipeline = outer, outer.lane.pipeline
 		l.number = outer.execution.laneNumber(l.number)
 		l.session = outer.lane.session
+		l.cannotPostpone = "a call that a tool or a program makes cannot wait for a later answer; call it directly"
 	} else {
 		l.session = p.sessionOf(ctx)
 	}
@@ -253,6 +261,9 @@ func (l *Lane) Wait() error {
 	}
 	return err
 }
+
+// noteStop records why the lane starts no more calls, so that [Async.Start] can tell the host.
+func (l *Lane) noteStop(err error) { l.stopped.CompareAndSwap(nil, &err) }
 
 // ApprovalTime returns for how long, so far, at least one question has been open about a call of
 // the lane or a call that their bodies make. A limit on time can leave that out.

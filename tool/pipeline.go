@@ -120,7 +120,7 @@ func (p *Pipeline) handler() Handler {
 // arguments, also in a copy that middleware passes on, the call is [NotRun]. A call has another
 // Invocation when it starts than while it waited, because its tool and its class can have changed.
 type Invocation struct {
-	Index     int             // the place of the call in its message, or among the calls of its parent
+	Index     int             // the place of the call in its message or [Async], or among the calls of its parent
 	Call      Call            // as the model wrote it
 	Parent    *Invocation     // the call whose body has made this one; nil: the model has
 	Tool      *Tool           // nil if there is none with this name

@@ -70,10 +70,10 @@ func (j *job) keepsQuestionOpen() bool {
 func (j *job) restore(p precedent) {
 	l := j.lane
 	if f := p.Failure; f != nil {
-		l.failures = append(l.failures, failure{p.Call, f.Class, cause{f.Cause, f.CauseTool}})
+		l.failures = append(l.failures, failure{p.Call, f.Class, cause{index: f.Cause, name: f.CauseTool}})
 	}
 	if f := p.Pause; f != nil {
-		l.paused = append(l.paused, failure{p.Call, f.Class, cause{f.Cause, f.CauseTool}})
+		l.paused = append(l.paused, failure{p.Call, f.Class, cause{index: f.Cause, name: f.CauseTool}})
 	}
 	for _, a := range p.Answers {
 		j.turn.record(scope{lookupTool(l.tools, a.Tool), a.Scope}, Answer{Allow: a.Allow, Session: true})

@@ -63,6 +63,7 @@ func (j *job) failure(err error) Result {
 		panicked *exec.PanicError
 	)
 	if abandoned, ok := err.(*exec.AbandonedError); ok { // a call that has not run can have one as its cause
+		j.lane.noteStop(abandoned)
 		return ended(Abandoned, j.name, abandoned.Cause)
 	}
 	// A call that cannot run is exclusive, and the lane can refuse it for that.

@@ -52,7 +52,7 @@ func (j *job) tellOuterCalls() {
 func (j *job) notePause() *failure {
 	paused := j.decision.behindPause
 	if !j.innerQuestions.empty() {
-		paused = &cause{j.index, j.name}
+		paused = &cause{index: j.index, name: j.name}
 	}
 	if paused == nil {
 		return nil

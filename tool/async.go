@@ -1,0 +1,248 @@
+package tool
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
+)
+
+// An Async runs the calls of a conversation in which the model does not wait for its calls, as with
+// the async tools of OpenAI and Anthropic. Conflicting calls run in the model's order, across all
+// messages. Any other call starts at once, within the limits, and each result is available as soon
+// as its call has ended. Every call gets exactly one result, which has passed the pipeline's Review
+// and Budget as in [Pipeline.Run].
+//
+// Create one for each conversation with [Pipeline.OpenAsync], and always close it. Its methods are
+// safe for concurrent use. Package harness/sdks has a whole loop for each of the two providers.
+//
+// # What holds up other calls
+//
+// An exclusive call waits for all earlier calls, and all later calls wait for it. That includes a
+// call whose tool declares nothing, or whose look-up has failed. Even if such a call times out, the
+// later calls wait until those before it have ended. So declare every tool, and answer a tool with
+// which the model waits for its calls yourself, instead of passing it to Start. A call with invalid
+// arguments or an unknown tool holds up nobody.
+//
+// Slow calls can fill the [exec.Limit]. Put their tools into an [exec.Group] that is smaller.
+//
+// While a look-up, the Policy, the Review or Observe runs, no other call starts or gets its result,
+// so keep those quick. Approve may take long, but the questions of a session are still asked one at
+// a time.
+//
+// # Differences from Run
+//
+// The Review sees the results, and Observe the stage [Committed], in the order in which the calls
+// end. The calls of a message also share [Budget].Message in that order. [Invocation].Index counts
+// the calls of the whole conversation. [Spec.Timeout] includes the wait for earlier messages, so
+// prefer RunTimeout.
+//
+// With [Pipeline.SkipDependents], a failure skips the conflicting changes of every message that was
+// started before Wait returned that failure. Questions do not keep the model's order, because one
+// would then wait for unrelated slow calls. So a rejection withdraws an earlier "always" only from
+// those later calls of its message that have not started yet.
+//
+// A question cannot be postponed. If Approve returns [ErrPending], the call ends with
+// [ApprovalUnavailable].
+//
+// # Memory
+//
+// An Async forgets a call once Wait has returned its result, and all earlier calls and all other
+// calls of its message have ended. While a slow call runs, it therefore keeps the later calls with
+// their results. Nothing is stored, so the calls end with the process.
+type Async struct {
+	lane     *Lane
+	setbacks []setback // only the goroutine that drives the lane uses them
+
+	ended   chan struct{} // is closed when the lane has ended, and every call has its result
+	laneErr error         // is set before that
+
+	mu       sync.Mutex
+	open     map[string]*asyncJob // by ID: the calls whose results have not been returned
+	ready    []Finished           // those of them that have ended, in that order
+	returned int                  // how many results have been returned
+	changed  chan struct{}        // is closed and replaced when ready changes
+	closed   bool
+}
+
+// Finished is a call of an [Async] that has ended, with its final result.
+type Finished struct {
+	Call   Call
+	Result Result
+}
+
+// OpenAsync returns an [Async] for one conversation. Cancelling ctx stops its calls, so ctx should
+// last as long as the conversation does, and not only for one request.
+//
+// The options are those of [Run], except that the admission is always [plan.NewKeyed]. OpenAsync
+// refuses any other admission, the modes [AskFirst] and [AskInOrder], and tools that are
+// [Spec.External]. If such a tool is added later, its calls are [NotRun].
+func (p *Pipeline) OpenAsync(ctx context.Context, t Tools, opts ...exec.Option) (*Async, error) {
+	l, err := p.Open(ctx, t, append([]exec.Option{exec.Admit(plan.NewKeyed)}, opts...)...)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkAsync(l); err != nil {
+		_ = l.Close() // it has no calls
+		return nil, fmt.Errorf("open async: %w", err)
+	}
+	// The lane reads this only for a job, and none has been submitted yet.
+	l.cannotPostpone = "an async call cannot be postponed, so the host must wait for the answer"
+
+	a := &Async{lane: l, ended: make(chan struct{}), open: map[string]*asyncJob{}, changed: make(chan struct{})}
+	go a.awaitLane()
+	return a, nil
+}
+
+// Start adds the calls of a message, and does not wait for them. It assumes that the model had read
+// all results that Wait has returned so far when it wrote the message.
+//
+// Each call needs an ID that no other open call has. Otherwise, or after Close, Start returns an
+// error and adds none of the calls.
+//
+// In all other cases, every call gets a result. If the context of OpenAsync is done, it says that the
+// call did not run. The same holds once Observe has failed or a body has been abandoned (see
+// [exec.GracePeriod]), but then Start also returns that error. No call of this Async will run
+// again, so close it, give the model the results, and open another.
+func (a *Async) Start(calls []Call) error {
+	// Holding the lock until the lane has the jobs keeps Close from coming in between, and keeps
+	// awaitLane from missing them.
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.closed {
+		return fmt.Errorf("start: %w", exec.ErrClosed)
+	}
+	if err := a.checkIDs(calls); err != nil {
+		return fmt.Errorf("start: %w", err)
+	}
+	stopped := a.lane.stopped.Load() // before Submit, so that it is never an error of these calls
+	jobs, err := a.submit(calls)
+	for _, j := range jobs {
+		a.open[j.written.ID] = j
+		if err != nil { // the lane has failed, and has not taken the job
+			a.finish(j, j.undelivered(err))
+		}
+	}
+	if err == nil && stopped != nil {
+		return *stopped
+	}
+	return err
+}
+
+// checkIDs is called with the lock held.
+func (a *Async) checkIDs(calls []Call) error {
+	inMessage := map[string]bool{}
+	for i, c := range calls {
+		switch {
+		case c.ID == "":
+			return fmt.Errorf("call %d has no ID, and a late result needs one", i+1)
+		case inMessage[c.ID] || a.open[c.ID] != nil:
+			return fmt.Errorf("call %d has the ID %.100q, which another open call has too", i+1, c.ID)
+		}
+		inMessage[c.ID] = true
+	}
+	return nil
+}
+
+// Wait returns the results that it has not returned before, in the order in which their calls have
+// ended. It waits until there is at least one, and all the given calls have ended. If no call is
+// open, it returns at once.
+//
+// When ctx is done, Wait returns the results that there are, which may be none. That cancels no
+// call. So a ctx that is already done collects results without waiting.
+func (a *Async) Wait(ctx context.Context, calls ...Call) []Finished {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for ctx.Err() == nil && a.mustWait(calls) {
+		changed := a.changed // read with the lock held, so that no change is missed
+		a.mu.Unlock()
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+		a.mu.Lock()
+	}
+	return a.take()
+}
+
+// mustWait is called with the lock held.
+func (a *Async) mustWait(calls []Call) bool {
+	if len(a.ready) == 0 {
+		return len(a.open) > 0
+	}
+	return slices.ContainsFunc(calls, func(c Call) bool {
+		j := a.open[c.ID]
+		return j != nil && !j.hasResult
+	})
+}
+
+// Len returns the number of open calls: those whose results have not been returned yet.
+func (a *Async) Len() int {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return len(a.open)
+}
+
+// Close waits until all calls have ended, and returns the results that Wait has not returned. To
+// stop the calls instead, first cancel the context of OpenAsync. Close then returns the cause, but
+// the results are still complete: give them to the model if the conversation continues. The same
+// holds for any other error.
+func (a *Async) Close() ([]Finished, error) {
+	a.mu.Lock()
+	a.closed = true
+	a.mu.Unlock()
+	a.lane.lane.Close()
+	<-a.ended
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.take(), a.laneErr
+}
+
+// awaitLane waits for the end of the lane. If that has failed, some calls have no result, and the
+// host may be waiting for them in Wait.
+func (a *Async) awaitLane() {
+	defer close(a.ended)
+	a.laneErr = a.lane.Wait()
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	byIndex := func(x, y *asyncJob) int { return x.index - y.index }
+	for _, j := range slices.SortedFunc(maps.Values(a.open), byIndex) {
+		if !j.hasResult {
+			a.finish(j, j.undelivered(a.laneErr))
+		}
+	}
+}
+
+// finish gives a call its final result. It is called with the lock held.
+func (a *Async) finish(j *asyncJob, r Result) {
+	j.hasResult, j.resultNumber = true, a.returned+len(a.ready)
+	a.ready = append(a.ready, Finished{j.written, r})
+	a.announce()
+}
+
+// take removes the results that are ready. It is called with the lock held.
+func (a *Async) take() []Finished {
+	taken := a.ready
+	if len(taken) == 0 {
+		return nil
+	}
+	for _, f := range taken {
+		delete(a.open, f.Call.ID)
+	}
+	a.ready = nil
+	a.returned += len(taken)
+	a.announce() // another Wait may now have no open call left
+	return taken
+}
+
+// announce wakes all calls of Wait. It is called with the lock held.
+func (a *Async) announce() {
+	close(a.changed)
+	a.changed = make(chan struct{})
+}

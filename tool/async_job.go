@@ -1,0 +1,144 @@
+package tool
+
+import (
+	"context"
+	"slices"
+
+	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
+)
+
+// An asyncJob stands in for a job in the lane of an [Async]. This file has all the ways in which
+// such a call differs from an ordinary one. They follow from one change: the result is delivered
+// when the call settles, and not when all earlier calls have.
+type asyncJob struct {
+	*job
+
+	// The creator sets these, and they never change.
+	async       *Async
+	written     Call // as the model wrote it; the driver replaces the Invocation of the job
+	resultsRead int  // how many results the model had read when it made the call
+
+	// The lock of the Async guards these.
+	hasResult    bool
+	resultNumber int // how many results came before its own
+}
+
+// submit passes the calls of a message to the lane. It is called with the lock of the Async held.
+func (a *Async) submit(calls []Call) ([]*asyncJob, error) {
+	l := a.lane
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	m, submitted := l.addMessage(a.returned, calls, nil)
+
+	// An ordinary job takes the first seen calls for read. Here the model reads results in another
+	// order, so the job must consider all failures that Prepare shows it.
+	m.seen = 0
+
+	// In one sequence for the conversation, a question would wait for each earlier call that is
+	// queued, and the answers would pile up. So each message has its own, whose turns never wait.
+	var answers *sequence
+	if l.sequence != nil {
+		answers = new(sequence)
+	}
+	jobs := make([]*asyncJob, len(calls))
+	for i, j := range m.jobs {
+		j.turn.end()
+		j.turn = answers.add(0)
+		j.turn.end()
+		jobs[i] = &asyncJob{job: j, async: a, written: calls[i], resultsRead: a.returned}
+		submitted[i] = jobs[i]
+	}
+	_, err := l.lane.Submit(submitted...)
+	if err != nil {
+		for _, j := range jobs {
+			delete(l.jobs, j.index) // no commit will
+		}
+	}
+	return jobs, err
+}
+
+// Classify implements [exec.Job]. An invalid call is not exclusive here, or one wrong argument would
+// hold up the conversation until the slowest call has ended.
+func (j *asyncJob) Classify() plan.Call {
+	j.job.Classify()
+	return j.orderingClass()
+}
+
+// Prepare implements [exec.Job].
+func (j *asyncJob) Prepare(ctx context.Context) (exec.Decision, error) {
+	if j.isExternal() { // the tool was added after OpenAsync
+		j.refuse(NotRun, errExternalInAsync)
+	}
+	j.lane.failures, j.lane.paused = j.unreadSetbacks()
+	return j.job.Prepare(ctx)
+}
+
+// Settled implements [exec.Job]. It also does the work of Commit. The lane admits no conflicting
+// call before Settled has returned, so a review still comes before every call that it can affect.
+func (j *asyncJob) Settled(ctx context.Context, o exec.Outcome) error {
+	l, a := j.lane, j.async
+	l.failures, l.paused = nil, nil // so that they hold only what this job adds
+	if err := j.job.Settled(ctx, o); err != nil {
+		return err
+	}
+	if err := j.job.Commit(ctx); err != nil {
+		return err
+	}
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.finish(j, j.ending.result)
+	if len(l.failures)+len(l.paused) > 0 {
+		a.forgetReadSetbacks()
+		a.setbacks = append(a.setbacks, setback{j.resultNumber, j.named(l.failures), j.named(l.paused)})
+	}
+	return nil
+}
+
+// Commit implements [exec.Job].
+func (j *asyncJob) Commit(context.Context) error { return nil }
+
+// A setback is a result that keeps dependent calls from running, unless the model has made them
+// after it has read that result.
+type setback struct {
+	resultNumber int
+	failures     []failure // see [Lane.failures]
+	paused       []failure // see [Lane.paused]
+}
+
+// named gives the ID of the call to the failures that it has caused. A number would not tell the
+// model which message the call belongs to.
+func (j *asyncJob) named(failures []failure) []failure {
+	for i, f := range failures {
+		if f.cause.index == j.index {
+			failures[i].cause.id = j.written.ID
+		}
+	}
+	return failures
+}
+
+// unreadSetbacks returns what had gone wrong without the model's knowledge when it made the call,
+// or has gone wrong since.
+func (j *asyncJob) unreadSetbacks() (failures, paused []failure) {
+	for _, s := range j.async.setbacks {
+		if s.resultNumber >= j.resultsRead {
+			failures = append(failures, s.failures...)
+			paused = append(paused, s.paused...)
+		}
+	}
+	slices.SortFunc(failures, func(a, b failure) int { return a.index - b.index })
+	return failures, paused
+}
+
+// forgetReadSetbacks drops those that no call can depend on any more. It is called with the lock
+// held, so that no message can be started in between with an older count of results.
+func (a *Async) forgetReadSetbacks() {
+	readByAll := a.returned
+	for _, j := range a.open {
+		if !j.hasResult {
+			readByAll = min(readByAll, j.resultsRead)
+		}
+	}
+	a.setbacks = slices.DeleteFunc(a.setbacks, func(s setback) bool { return s.resultNumber < readByAll })
+}
