@@ -4,9 +4,11 @@ go 1.26.1
 
 require (
 	github.com/anthropics/anthropic-sdk-go v1.84.0
+	github.com/anthropics/anthropic-sdk-go/v2 v2.27.0
 	github.com/keywave-go/keywave v0.0.0-20261226152215-1cef922bfc32
 	github.com/openai/openai-go/v3 v3.111.0
 	github.com/stretchr/testify v1.11.1
+	golang.org/x/sync v0.24.0
 	google.golang.org/genai v1.82.0
 )
 
@@ -46,7 +48,6 @@ require (
 	go.yaml.in/yaml/v4 v4.0.0-rc.2 // indirect
 	golang.org/x/crypto v0.58.0 // indirect
 	golang.org/x/net v0.62.0 // indirect
-	golang.org/x/sync v0.24.0 // indirect
 	golang.org/x/sys v0.49.0 // indirect
 	golang.org/x/text v0.43.0 // indirect
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20260414002931-afd174a4e478 // indirect

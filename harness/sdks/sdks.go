@@ -26,12 +26,32 @@
 //     providers send none, but a server that imitates them might.
 //   - If you offer Anthropic's own tools, such as web search, a call of one can stay open until the
 //     next response. If anything but results follows it, such as an image or the user's next message
-//     after a cancel, remove that call from the history. Module harness/kwanthropic does so by itself.
+//     after a cancel, remove that call from the history. Module harness/kwanthropic/v2 does that
+//     by itself.
 //   - If several conversations use the same data, add exec.In with a common domain to runCalls.
 //
 // anthropic_runner.go is for the tool runner in Anthropic's SDK, and says what that leaves to you.
 //
 // This package is a module of its own, because the SDKs take minutes to compile.
+//
+// # Version 2 of Anthropic's SDK
+//
+// Except for anthropic_async.go, the files for Anthropic import version 1 of its SDK, because the
+// exported functions take a client of that version. To use version 2 in your copy, add /v2 to the
+// import path github.com/anthropics/anthropic-sdk-go. In anthropic_runner.go, also replace the test
+// of the last message's Role in answerDropped with history[len(history)-1].OfAssistant == nil.
+//
+// # Async tools
+//
+// With the loops in anthropic_async.go and openai_async.go, the model keeps working while slow calls
+// run, and the user can write in the meantime. They are built on [tool.Async]. Copy one of them with
+// async.go and attachments.go. The one for OpenAI also needs the last three functions of openai.go.
+//
+// Such a loop returns only when every call has ended. If a request fails, it waits for the running
+// calls and adds their results to the history. Cancel the context to stop them instead. The loops
+// answer the tool named wait themselves, so none of your tools may have that name. They return an
+// error for empty or repeated call IDs. To share a domain or to add a policy, change asyncChat.open.
+// They are tested against mocks that follow the providers' documentation, and no live provider was asked.
 package sdks
 
 import (

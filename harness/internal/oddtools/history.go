@@ -7,20 +7,32 @@ import (
 // refuseHistory returns why a provider refuses a conversation, or "". All of them want each call
 // answered right behind its message. All but Gemini, which goes by the order, want an ID for each
 // call that no other one has.
+//
+// An async call gets its final result in any later message. With OpenAI the call has a mark for
+// that, and with Anthropic its first result says that it is running.
 func refuseHistory(r request) string {
 	goesByOrder := len(r.Contents) > 0
 	var unanswered []string
-	used := map[string]bool{"": true}
+	used, open := map[string]bool{"": true}, map[string]bool{}
+	hasWaitTool := slices.ContainsFunc(r.Tools, func(d declaration) bool { return d.Type == "wait_20261101" })
 	for _, m := range slices.Concat(r.Messages, r.Input, r.Contents) {
 		if m.Role == "assistant" && len(m.Content)+len(m.ToolCalls) == 0 {
 			return "a message of the assistant is empty"
 		}
+		answeredHere := map[string]bool{}
 		for _, result := range (request{Messages: parts{m}}).results() {
 			i := slices.Index(unanswered, result.id)
-			if i < 0 {
+			switch {
+			case result.running && (!hasWaitTool || result.failed):
+				return "a running call needs the wait tool, and cannot have failed"
+			case i >= 0:
+				unanswered = slices.Delete(unanswered, i, i+1)
+			case !open[result.id]:
 				return "a result has no call"
+			case answeredHere[result.id]:
+				return "a message has two results for one call"
 			}
-			unanswered = slices.Delete(unanswered, i, i+1)
+			open[result.id], answeredHere[result.id] = result.running, true
 		}
 		// OpenAI's APIs have a message for each result, and one of them also has one for each call.
 		isOneOfSeveral := m.Role == "tool" || m.Type == "function_call" || m.Type == "function_call_output"
@@ -32,7 +44,11 @@ func refuseHistory(r request) string {
 				return "the ID of a call is empty, or is used twice"
 			}
 			used[id] = true
-			unanswered = append(unanswered, id)
+			if m.Async {
+				open[id] = true
+			} else {
+				unanswered = append(unanswered, id)
+			}
 		}
 	}
 	if len(unanswered) > 0 {

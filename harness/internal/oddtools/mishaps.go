@@ -43,7 +43,7 @@ type mishap struct {
 
 var mishaps = []mishap{
 	{name: Cancel, calls: []string{"a:pay", "b:stop", "c:pay"}, paid: 1},
-	{name: Deadline, calls: []string{"a:pay", "b:wait", "c:pay"}, paid: 1},
+	{name: Deadline, calls: []string{"a:pay", "b:stay", "c:pay"}, paid: 1},
 	{name: DeafTool, calls: []string{"a:pay", "b:hang", "c:pay"}, paid: 1},
 	{name: EmptyIDs, calls: []string{":pay", ":pay"}, paid: 2},
 	{name: RepeatedIDs, calls: []string{"a:pay", "a:pay"}, paid: 2},
@@ -91,11 +91,11 @@ func (p Provider) play(t *testing.T, m mishap, host Host) (damage string) {
 	tools := mishapTools(t, map[string]func(context.Context) string{
 		"pay":  func(context.Context) string { return fmt.Sprint("receipt ", paid.Add(1)) },
 		"stop": func(ctx context.Context) string { cancel(); <-ctx.Done(); return "stopped" },
-		"wait": func(ctx context.Context) string { <-ctx.Done(); return "stopped" },
+		"stay": func(ctx context.Context) string { <-ctx.Done(); return "stopped" },
 		"hang": func(context.Context) string { time.Sleep(hangTime); return "late" },
 		"dump": func(context.Context) string { return strings.Repeat("row ", maxRequest) },
 	})
-	server := &mishapServer{Provider: p, t: t, mishap: m}
+	server := &mishapServer{Provider: p, t: t, script: []mishap{m}}
 	say := host(t, Client(server), tools)
 
 	start := time.Now()
@@ -139,11 +139,11 @@ func mishapTools(t *testing.T, bodies map[string]func(context.Context) string) t
 // maxRequest is the size in bytes from which the mock finds a request too long.
 const maxRequest = 500_000
 
-// A mishapServer replies to the first request with the calls of a mishap, and then with the answer.
+// A mishapServer replies to the first requests with the calls of its script, and then with the answer.
 type mishapServer struct {
 	Provider
 	t      *testing.T
-	mishap mishap
+	script []mishap // the replies that it has not sent yet
 
 	history     request          // the last request that was accepted, with what it refers to
 	stored      map[string]parts // the conversation up to each response of the Responses API
@@ -166,24 +166,32 @@ func (s *mishapServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	next := s.answer
+	if len(s.script) > 0 {
+		next = s.replyTo(sent, s.script[0])
+		s.script = s.script[1:]
+	}
 	if s.stored == nil {
-		s.stored, next = map[string]parts{}, s.firstReply()
+		s.stored = map[string]parts{}
 	}
 	s.history = sent
 	s.store(sent, next).write(w, sent.Stream || r.URL.Query().Get("alt") == "sse", "")
 }
 
-func (s *mishapServer) firstReply() reply {
+func (s *mishapServer) replyTo(sent request, m mishap) reply {
 	var items []string
-	for i, call := range s.mishap.calls {
+	for i, call := range m.calls {
 		id, name, isCall := strings.Cut(call, ":")
+		item := s.fallbackItem
 		if isCall {
-			items = append(items, fmt.Sprintf(s.callItem, i, id, name))
-		} else {
-			items = append(items, s.fallbackItem)
+			item = fmt.Sprintf(s.callItem, i, id, name)
 		}
+		isAsync := slices.ContainsFunc(sent.Tools, func(d declaration) bool { return d.Async && d.Name == name })
+		if isAsync {
+			item = `{"async":true,` + item[1:]
+		}
+		items = append(items, item)
 	}
-	if s.mishap.refused {
+	if m.refused {
 		return s.replyWith(s.refusal, items)
 	}
 	return s.replyWith(s.toCalls, items)

@@ -16,6 +16,8 @@ type request struct {
 }
 
 type declaration struct {
+	Type, Name           string
+	Async                bool
 	Parameters           json.RawMessage
 	ParametersJSONSchema json.RawMessage
 	InputSchema          json.RawMessage `json:"input_schema"`
@@ -36,7 +38,8 @@ func (d declaration) schema() json.RawMessage {
 
 // A part is a message, an item or a block.
 type part struct {
-	Type, Role, ID         string
+	Type, Role, ID, Status string
+	Async                  bool
 	ToolCalls              []struct{ ID string } `json:"tool_calls"`
 	Text                   *string
 	Content, Output, Parts parts
@@ -94,6 +97,7 @@ func (r request) parts() parts { return slices.Concat(r.Messages, r.Input, r.Con
 type result struct {
 	id, text string
 	failed   bool
+	running  bool // the call stays open
 }
 
 func (r request) results() (all []result) {
@@ -104,11 +108,11 @@ func (r request) results() (all []result) {
 		case p.Type == "function_call_output":
 			all = append(all, result{id: p.CallID, text: p.Output.text()})
 		case p.Type == "tool_result":
-			all = append(all, result{p.ToolUseID, p.Content.text(), p.IsError})
+			all = append(all, result{p.ToolUseID, p.Content.text(), p.IsError, p.Status == "running"})
 		case p.FunctionResponse != nil:
 			response := p.FunctionResponse.Response
 			cause, failed := response["error"]
-			all = append(all, result{p.FunctionResponse.ID, response["output"] + cause, failed})
+			all = append(all, result{id: p.FunctionResponse.ID, text: response["output"] + cause, failed: failed})
 		}
 	}
 	return all
