@@ -14,7 +14,7 @@ import (
 var command = regexp.MustCompile(`(balance|reward|refund|print) (\d+)`)
 
 // standInModel lets the example run without a key. It turns "refund 1, balance 7" into calls, and
-// then repeats their results. For a real model, use harness/openai or harness/kwanthropic.
+// then repeats their results. For a real model, use harness/openai or harness/kwanthropic/v2.
 func standInModel(_ context.Context, r harness.Request) (session.Message, error) {
 	last := r.Messages[len(r.Messages)-1]
 	var answer session.Message

@@ -18,8 +18,9 @@ import (
 
 // A service keeps nothing about a session between requests: all of it is in the session's log.
 type service struct {
-	config harness.Config
-	lead   leadFunc
+	config   harness.Config
+	lead     leadFunc
+	requests requests // for the stop button
 }
 
 // A leadFunc calls f as the only writer of a session's log, like Lead of package postgres.
@@ -36,6 +37,7 @@ func (s *service) routes() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", showUsage)
 	mux.Handle("POST /{tenant}/{session}", login.FromPath(s.ask))
+	mux.Handle("POST /{tenant}/{session}/stop", login.FromPath(s.serveStop))
 	mux.Handle("POST /{tenant}/{session}/{question}", login.FromPath(s.answer))
 	mux.Handle("GET /{tenant}/{session}", login.FromPath(s.listQuestions))
 	return http.NewCrossOriginProtection().Handler(http.MaxBytesHandler(mux, 64<<10))
@@ -44,6 +46,7 @@ func (s *service) routes() http.Handler {
 const usage = `POST /north/SESSION           message=refund 1, balance 7, reward 3, print 2
 GET  /north/SESSION           lists the open questions
 POST /north/SESSION/QUESTION  answer=yes, answer=always, answer=no or result=TEXT
+POST /north/SESSION/stop      stops the turn, and closes its questions
 `
 
 func showUsage(w http.ResponseWriter, _ *http.Request) {
@@ -96,10 +99,20 @@ type reply struct {
 	Questions []session.Question `json:"questions,omitempty"`
 }
 
-// run waits until no other request works on the session, and then acts with a new agent for its log.
-func (s *service) run(ctx context.Context, id string, act action) (out reply, err error) {
+// run acts on a session until the action is done, or the user stops it.
+func (s *service) run(ctx context.Context, id string, act action) (reply, error) {
 	// A client that hangs up must not cancel a refund halfway, or cause its result to be lost.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Minute)
+	ctx, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+	defer cancel(nil)
+	// This comes before the wait for the log, so that a stop also reaches a request that is waiting.
+	remove := s.requests.add(id, cancel)
+	defer remove()
+	return s.withAgent(ctx, id, act)
+}
+
+// withAgent waits until no other request works on the session, and acts with a new agent for its log.
+func (s *service) withAgent(ctx context.Context, id string, act action) (out reply, err error) {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 	defer cancel()
 	err = s.lead(ctx, id, func(ctx context.Context, log *session.Log) error {
 		ctx, stop := context.WithTimeout(ctx, 2*time.Minute) // for the turn, without the wait
@@ -119,9 +132,16 @@ func (s *service) run(ctx context.Context, id string, act action) (out reply, er
 }
 
 func (s *service) serve(w http.ResponseWriter, r *http.Request, act action) {
-	id := r.PathValue("tenant") + "." + r.PathValue("session")
-	out, err := s.run(r.Context(), id, act)
+	out, err := s.run(r.Context(), sessionOf(r), act)
+	respond(w, out, err)
+}
+
+func sessionOf(r *http.Request) string { return r.PathValue("tenant") + "." + r.PathValue("session") }
+
+func respond(w http.ResponseWriter, out reply, err error) {
 	switch {
+	case errors.Is(err, errStopped):
+		http.Error(w, errStopped.Error(), http.StatusConflict)
 	case errors.Is(err, tool.ErrNoQuestion):
 		http.Error(w, "the session has no such open question", http.StatusNotFound)
 	case errors.Is(err, session.ErrLocked):

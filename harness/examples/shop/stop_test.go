@@ -1,0 +1,112 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/postgres"
+	"github.com/keywave-go/keywave/harness/session"
+)
+
+// slowModel needs a minute for each answer.
+func slowModel(ctx context.Context, r harness.Request) (session.Message, error) {
+	select {
+	case <-time.After(time.Minute):
+		return standInModel(ctx, r)
+	case <-ctx.Done():
+		return session.Message{}, ctx.Err()
+	}
+}
+
+func post(shop http.Handler, path, form string) (status int) {
+	request := httptest.NewRequest(http.MethodPost, "http://localhost"+path, strings.NewReader(form))
+	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	response := httptest.NewRecorder()
+	shop.ServeHTTP(response, request)
+	return response.Code
+}
+
+func TestAStopAfterADoubleClickStopsBothRequests(t *testing.T) {
+	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		s := &service{config: harness.Config{Model: slowModel}, lead: sessionsIn(dir)}
+		shop, start := s.routes(), time.Now()
+		var stopped, others sync.WaitGroup
+		for range 2 {
+			stopped.Go(func() { assert.Equal(t, http.StatusConflict, post(shop, "/north/chat", "message=hello")) })
+		}
+		others.Go(func() { assert.Equal(t, http.StatusOK, post(shop, "/south/chat", "message=hello")) })
+		time.Sleep(time.Second)
+		for range 2 {
+			stopped.Go(func() { assert.Equal(t, http.StatusOK, post(shop, "/north/chat/stop", "")) })
+		}
+		stopped.Wait()
+		assert.Less(t, time.Since(start), 2*time.Second)
+
+		assert.Equal(t, http.StatusOK, post(shop, "/north/chat", "message=again"))
+		others.Wait()
+		assert.Empty(t, s.requests.sessionOf)
+	})
+}
+
+func TestAStopClosesTheQuestionsOfAPausedTurn(t *testing.T) {
+	shop := start(t, t.TempDir(), "")
+	asked := shop.say("/north/chat", "refund 1").Questions
+	require.Len(t, asked, 1)
+	status, _ := shop.send("/north/chat/stop", "stop")
+	require.Equal(t, http.StatusOK, status)
+	status, _ = shop.send("/north/chat/"+asked[0].ID, "answer=yes")
+	assert.Equal(t, http.StatusNotFound, status)
+	assert.Zero(t, shop.balance("north"))
+}
+
+// The guide advises this for a turn that has failed.
+func TestContinueRetriesWithoutRepeatingTheMessage(t *testing.T) {
+	var sent []string
+	model := func(ctx context.Context, r harness.Request) (session.Message, error) {
+		sent = append(sent, r.Messages[0].Text())
+		if len(sent) == 1 {
+			return session.Message{}, errors.New("the provider is down")
+		}
+		return standInModel(ctx, r)
+	}
+	s := &service{config: harness.Config{Model: model}, lead: sessionsIn(t.TempDir())}
+	require.Equal(t, http.StatusInternalServerError, post(s.routes(), "/north/chat", "message=hello"))
+	_, err := s.run(t.Context(), "north.chat", func(ctx context.Context, agent *harness.Agent) (string, error) {
+		return agent.Continue(ctx)
+	})
+	require.NoError(t, err)
+	assert.Equal(t, []string{"hello", "hello"}, sent)
+}
+
+// The guide advises this for a page that is reloaded.
+func TestFollowWithACancelledContextReturnsWhatIsStored(t *testing.T) {
+	cluster, err := postgres.Open(t.Context(), testDatabase(t))
+	require.NoError(t, err)
+	defer cluster.Close()
+	s := &service{config: harness.Config{Model: standInModel}, lead: cluster.Lead}
+	path := newSession("north")
+	require.Equal(t, http.StatusOK, post(s.routes(), path, "message=hello"))
+
+	done, cancel := context.WithCancel(t.Context())
+	cancel()
+	for id, messages := range map[string]int{strings.ReplaceAll(path[1:], "/", "."): 2, "missing": 0} {
+		var view session.View
+		for event, err := range cluster.Follow(done, id) {
+			require.NoError(t, err)
+			require.NoError(t, view.Add(event))
+		}
+		assert.Len(t, view.Messages(), messages)
+	}
+}
