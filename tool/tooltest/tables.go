@@ -71,7 +71,7 @@ func byName(rows []row) map[string]json.RawMessage {
 	return named
 }
 
-// selectAll queries the table with this very name, or else takes the first dot for the end of a schema.
+// selectAll queries the table with this very name. If that fails, the first dot ends a schema.
 func selectAll(db *sql.DB, name string) (*sql.Rows, error) {
 	if name == "" || strings.ContainsRune(name, 0) { // a driver would end the query at the NUL
 		return nil, errors.New("that is not the name of a table")

@@ -137,6 +137,13 @@ func TestNormalizeReplacesOnlyNewIDs(t *testing.T) {
 	}
 }
 
+func TestNormalizeKeepsAnExampleForTomorrow(t *testing.T) {
+	tomorrow := time.Now().AddDate(0, 0, 1).Format(time.RFC3339)
+	defer func(before string) { known = before }(known)
+	known += tomorrow
+	assert.Equal(t, tomorrow, normalize(tomorrow))
+}
+
 func TestNormalizeReplacesOnlyNewTimes(t *testing.T) {
 	now := time.Now()
 	seeded := time.Date(2025, 3, 1, 0, 0, 0, 0, time.UTC)

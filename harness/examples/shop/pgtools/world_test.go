@@ -60,7 +60,8 @@ func normalize(text string) string {
 	})
 	return times.ReplaceAllStringFunc(text, func(stamp string) string {
 		day, err := time.Parse(time.DateOnly, stamp[:10])
-		if err != nil || time.Since(day).Abs() > 48*time.Hour { // enough for every time zone
+		isRecent := err == nil && time.Since(day).Abs() < 48*time.Hour // enough for every time zone
+		if !isRecent || strings.Contains(known, stamp[:10]) {
 			return stamp
 		}
 		return "NOW"
