@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -55,11 +54,7 @@ func (h *History) Add(c Call, text string, failed bool) {
 }
 
 func TestTheDispatcherAnswersEveryCallTruly(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		// A domain that has been used outside of a bubble cannot be used in one.
-		defer func(outside exec.Domain) { domain = outside }(domain)
-		domain = exec.NewDomain()
-
+	inBubble(t, func(t *testing.T) {
 		succeeds := func(context.Context) (string, error) { return "done", nil }
 		fails := func(context.Context) (string, error) { return "", errors.New("no such file") }
 		panics := func(context.Context) (string, error) { panic("broken") }

@@ -1,0 +1,129 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool"
+)
+
+func converseAsync(ctx context.Context, chat *AsyncChat, tools *tool.Set) (err error) {
+	running, err := new(tool.Pipeline).OpenAsync(ctx, tools, exec.In(domain), exec.GracePeriod(5*time.Second))
+	if err != nil {
+		return err
+	}
+	defer func() { // after an error or a cancel too, every call gets its result
+		rest, closeErr := running.Close()
+		chat.AddResults(rest)
+		err = errors.Join(err, closeErr)
+	}()
+	for {
+		calls, err := chat.Ask(ctx)
+		if err != nil {
+			return err
+		}
+		if err := running.Start(calls); err != nil { // it does not wait
+			return err
+		}
+		if running.Len() == 0 {
+			return nil // the model has answered, and has read every result
+		}
+		if len(calls) == 0 { // the model has stopped, so only a result is worth another request
+			chat.AddResults(running.Wait(ctx))
+			continue
+		}
+		patience, stop := context.WithTimeout(ctx, 10*time.Second) // it cancels no call
+		chat.AddResults(running.Wait(patience, calls...))
+		stop()
+	}
+}
+
+// AsyncChat stands for a host's client of its provider. Its model calls one tool in each message.
+type AsyncChat struct {
+	script  []string
+	start   time.Time
+	results []string
+}
+
+func (c *AsyncChat) Ask(ctx context.Context) ([]tool.Call, error) {
+	if ctx.Err() != nil || len(c.script) == 0 {
+		return nil, ctx.Err()
+	}
+	name := c.script[0]
+	c.script = c.script[1:]
+	if name == "outage" {
+		return nil, errOutage
+	}
+	return []tool.Call{{ID: name, Name: name}}, nil
+}
+
+var errOutage = errors.New("the provider is down")
+
+func (c *AsyncChat) AddResults(finished []tool.Finished) {
+	for _, f := range finished {
+		c.results = append(c.results, fmt.Sprint(time.Since(c.start), " ", f.Call.ID, ":", f.Result.Code))
+	}
+}
+
+func releaseTools(t *testing.T) *tool.Set {
+	tools := new(tool.Set)
+	for name, key := range map[string]string{"build": "app", "test": "app", "deploy": "app", "weather": "sky"} {
+		made, err := tool.New(tool.Spec[struct{}, string]{
+			Name:     name,
+			Classify: func(struct{}) (plan.Call, error) { return plan.Writes(key), nil },
+			Run: func(context.Context, struct{}) (string, error) { // it ignores its context
+				if key == "app" {
+					time.Sleep(5 * time.Minute)
+				}
+				return "done", nil
+			},
+		})
+		require.NoError(t, err)
+		require.NoError(t, tools.Swap(nil, made))
+	}
+	return tools
+}
+
+func TestTheAsyncLoopKeepsTheOrderAndEveryResult(t *testing.T) {
+	all := []string{"build", "test", "deploy", "weather"}
+	for _, c := range []struct {
+		script  []string
+		timeout time.Duration
+		err     error
+		results []string
+	}{
+		{all, time.Hour, nil, []string{"30s weather:", "5m0s build:", "10m0s test:", "15m0s deploy:"}},
+		{all, 15 * time.Second, context.DeadlineExceeded, []string{"test:NOT_RUN", "20s build:ABANDONED"}},
+		{[]string{"build", "outage"}, time.Hour, errOutage, []string{"5m0s build:"}},
+	} {
+		inBubble(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), c.timeout)
+			defer cancel()
+			chat := &AsyncChat{script: c.script, start: time.Now()}
+			assert.ErrorIs(t, converseAsync(ctx, chat, releaseTools(t)), c.err)
+			require.Len(t, chat.results, len(c.results))
+			for i, want := range c.results {
+				assert.Contains(t, chat.results[i], want)
+			}
+			time.Sleep(time.Hour)
+		})
+	}
+}
+
+// inBubble gives the test a domain of its own, because a bubble cannot share one.
+func inBubble(t *testing.T, test func(*testing.T)) {
+	defer func(outside exec.Domain) { domain = outside }(domain)
+	synctest.Test(t, func(t *testing.T) {
+		domain = exec.NewDomain()
+		test(t)
+	})
+}
