@@ -1,11 +1,16 @@
 package kwanthropic_test
 
 import (
+	"bytes"
+	"io"
+	"net/http"
 	"strings"
 	"testing"
 
 	"github.com/anthropics/anthropic-sdk-go/v2"
 	"github.com/stretchr/testify/assert"
+
+	"github.com/keywave-go/keywave/harness/internal/oddtools"
 )
 
 // inContainer lets the end of a stream name a container.
@@ -45,13 +50,20 @@ func TestTheHostsSettingsForTheContainerStay(t *testing.T) {
 }
 
 func TestAnExpiredContainerDoesNotEndTheTurn(t *testing.T) {
-	calls := []string{inContainer(says("tool_use", use("a", "read"))), says("tool_use", use("b", "read")), done}
-	c := &claude{t: t, replies: calls, reject: func(request string) string {
-		if strings.Contains(request, `"box"`) {
-			return "Container box has expired"
-		}
-		return ""
-	}}
-	mustAsk(t, newLog(t), c.model(plain), toolsOf(t, ok, "read"))
-	assert.Len(t, c.refusals, 1)
+	for _, status := range []int{http.StatusBadRequest, http.StatusNotFound} {
+		replies := []string{inContainer(says("tool_use", use("a", "read"))), says("tool_use", use("b", "read")), done}
+		c, rejections := &claude{t: t, replies: replies}, 0
+		api := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			body, _ := io.ReadAll(r.Body)
+			if bytes.Contains(body, []byte(`"box"`)) {
+				rejections++
+				http.Error(w, `{"error":{"message":"Container box has expired"}}`, status)
+				return
+			}
+			r.Body = io.NopCloser(bytes.NewReader(body))
+			c.ServeHTTP(w, r)
+		})
+		mustAsk(t, newLog(t), newModel(oddtools.URL, oddtools.Client(api), plain), toolsOf(t, ok, "read"))
+		assert.Equal(t, 1, rejections)
+	}
 }

@@ -38,7 +38,7 @@
 //   - If Claude pauses its turn while it uses Anthropic's own tools, such as web search, it is asked
 //     to continue, up to 10 times for one answer. A call of such a tool that never got its result,
 //     for example because the user wrote a message first, is left out of later requests. If such
-//     tools run in a container, the requests of the same turn name that container.
+//     tools run in a container, requests name that container until the next message of the user.
 //   - If the turn is cancelled while Claude is writing, the text so far is not stored.
 //   - If Claude refuses, the turn fails with an error that wraps [ErrRefused] and gives the
 //     reason. No call of that answer runs, and the answer is not added to the conversation. The

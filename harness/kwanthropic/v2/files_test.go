@@ -157,3 +157,21 @@ func TestA413WithoutABodyMakesRoomForANewImage(t *testing.T) {
 		assert.Contains(t, c.last(), sentAs(photo))
 	}
 }
+
+func TestTwoLimitsOnFilesDoNotTakeTurnsForEver(t *testing.T) {
+	huge, image := pdf("huge", 101), png("large")
+	c := &claude{t: t}
+	c.reject = func(request string) string {
+		switch {
+		case len(c.refusals) > 9:
+			return "stop"
+		case strings.Contains(request, sentAs(huge)):
+			return "A maximum of 100 PDF pages may be provided."
+		case strings.Contains(request, sentAs(image)):
+			return "The dimensions exceed the maximum for many-image requests"
+		}
+		return ""
+	}
+	mustAsk(t, newLog(t), c.model(plain), nil, huge, image)
+	assert.Len(t, c.refusals, 2)
+}

@@ -230,7 +230,8 @@ func TestTheConversationIsCached(t *testing.T) {
 	own.CacheControl = anthropic.CacheControlEphemeralParam{TTL: anthropic.CacheControlEphemeralTTLTTL1h}
 	marked := anthropic.TextBlockParam{Text: "Be brief.", CacheControl: anthropic.NewCacheControlEphemeralParam()}
 	full.System = slices.Repeat([]anthropic.TextBlockParam{marked}, 4)
-	partly := plain
+	partly, blank := plain, plain
+	blank.System = []anthropic.TextBlockParam{{}}
 	partly.System = []anthropic.TextBlockParam{marked, {Text: "Today is Monday."}}
 	for _, c := range []struct {
 		params anthropic.MessageNewParams
@@ -240,6 +241,7 @@ func TestTheConversationIsCached(t *testing.T) {
 		{plain, 2, `{"cache_control":{"type":"ephemeral"},"content":[{"text":"ok"`},
 		{plain, 2, `"tools":[{` + cacheMark},
 		{instructed, 2, `{` + cacheMark + `,"text":"Be brief."`},
+		{blank, 2, `"tools":[{` + cacheMark},
 		{partly, 2, `{"text":"Today is Monday."`},
 		{own, 1, `{"cache_control":{"ttl":"1h","type":"ephemeral"},"max_tokens"`},
 		{full, 4, `"system":[{"cache_control"`},

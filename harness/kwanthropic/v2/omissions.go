@@ -13,6 +13,8 @@ import (
 type omissions struct {
 	Files    []string `json:"files,omitempty"`    // see [prompt.fileKey]
 	Thinking bool     `json:"thinking,omitempty"` // all thinking before that answer
+
+	displaced []string // the older ones among Files that only had to make room
 }
 
 // Only some of these errors have a code, and the API does not always say which block it means.
@@ -58,8 +60,12 @@ func (o *omissions) makeRoom(older, newer []string) bool {
 	switch {
 	case len(older) > 0:
 		o.Files = append(o.Files, older...)
-	case len(newer) > 0: // they are too many by themselves, so the older ones can come back
-		o.Files = newer
+		o.displaced = append(o.displaced, older...)
+	case len(newer) > 0:
+		// They are too many by themselves, so the older ones can come back. A new file never comes
+		// back, or two different errors could take turns for ever.
+		o.Files = slices.DeleteFunc(o.Files, func(key string) bool { return slices.Contains(o.displaced, key) })
+		o.Files, o.displaced = append(o.Files, newer...), nil
 	default:
 		return false
 	}
