@@ -63,6 +63,23 @@ func (c cutter) dropBulkyFiles() (session.Cut, bool) {
 	return cut, true
 }
 
+// fitInPlaceOfOldFiles reports whether messages that have no answer are no larger than the older
+// ones with files, both in bytes and in tokens. Then their length is not why their turn has failed,
+// and they deserve the room as much as a new message does.
+func (c cutter) fitInPlaceOfOldFiles(unanswered []*session.UserMessage) bool {
+	c.now = c.logged // or the answer would change as the old files go
+	var spareData, spareEstimate int
+	for _, m := range c.withFiles(c.longMessages().answered) {
+		spareData += dataBytes(m.Content)
+		spareEstimate += c.messageBytes(m) - textLength(m)
+	}
+	for _, m := range unanswered {
+		spareData -= dataBytes(m.Content)
+		spareEstimate -= c.messageBytes(m)
+	}
+	return spareData >= 0 && spareEstimate >= 0
+}
+
 // requestBytes estimates the size of a request on the wire, where a file counts with all its data.
 func requestBytes(messages []session.Message) int {
 	n := sizeOf(Request{Messages: messages}).text

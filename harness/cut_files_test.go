@@ -66,6 +66,8 @@ func TestOldAttachmentsMakeRoomAndKeepTheirText(t *testing.T) {
 func TestALimitOnBytesCostsOneRequest(t *testing.T) {
 	for _, wording := range []string{
 		"Request exceeds the maximum size (type: request_too_large)",
+		"Request payload size exceeds the limit: 20971520 bytes.",
+		"Total image size is 52.3MB, which exceeds the allowed limit of 50.0MB.",
 		"The message size (30712345 bytes) exceeds 30.000MB limit.",
 		"Value at 'body' failed to satisfy constraint: Member must have length less than or equal to 25000000",
 	} {
@@ -91,22 +93,70 @@ func TestOldAttachmentsMakeRoomForTheScreenshotOfATool(t *testing.T) {
 }
 
 func TestAttachmentsStayIfResultsAreTheCause(t *testing.T) {
-	for refusal, result := range map[error]page{
-		errTooManyBytes:    {Image: photoBytes},
-		harness.ErrTooLong: {Text: 3000}, // most of the bytes are the photo's, but not most of the tokens
+	perMinute := errors.New("Request too large for gpt on tokens per min")
+	for refusal, c := range map[error]struct {
+		window int
+		result page
+	}{
+		errTooManyBytes: {4 * photoBytes / 3, page{Image: photoBytes}},
+		// Most of the bytes are the photo's, but a provider counts few tokens for them.
+		harness.ErrTooLong: {photoBytes / 2, page{Text: 3000}},
+		perMinute:          {photoBytes / 2, page{Text: 3000}},
 	} {
-		p := &provider{window: 4 * photoBytes / 3, refusal: refusal, answer: reads(0)}
-		if refusal == harness.ErrTooLong {
-			p.window = photoBytes / 2
-		}
+		p := &provider{window: c.window, refusal: refusal, answer: reads(0)}
 		agent := p.agent(t, session.OpenMemory(), 0)
 		sendPhotos(t, agent, 1)
-		p.answer = reads(12, result)
+		p.answer = reads(12, c.result)
 		_, err := agent.Ask(t.Context(), "read")
 		require.NoError(t, err)
 		assert.Positive(t, p.overflows)
 		assert.Equal(t, []int{1}, photosIn(p.last))
 	}
+}
+
+func TestAPhotoThatIsRetriedAfterAnOutageStillGetsRoom(t *testing.T) {
+	p := &provider{window: roomForEight, refusal: harness.ErrTooLong, answer: reads(0)}
+	agent := p.agent(t, session.OpenMemory(), 0)
+	sendPhotos(t, agent, 9)
+	p.refusal = errStop
+	_, err := agent.Ask(t.Context(), "look", photo(10, 6*photoBytes))
+	require.ErrorIs(t, err, errStop)
+	p.refusal = harness.ErrTooLong
+	_, err = agent.Continue(t.Context())
+	require.NoError(t, err)
+	assert.Equal(t, []int{8, 9, 10}, photosIn(p.last))
+}
+
+func TestAShortMessageDisplacesTheOldestPhotos(t *testing.T) {
+	p := &provider{window: roomForEight, refusal: harness.ErrTooLong, answer: reads(0)}
+	agent := p.agent(t, session.OpenMemory(), 0)
+	for n := 1; n <= 4; n++ {
+		_, err := agent.Ask(t.Context(), strings.Repeat("longer ", n), photo(n, photoBytes))
+		require.NoError(t, err)
+	}
+	p.window = tokens(p.last) - 1000
+	_, err := agent.Ask(t.Context(), "thanks")
+	require.NoError(t, err)
+	assert.Equal(t, []int{3, 4}, photosIn(p.last))
+}
+
+func TestOldPhotosStayIfTheLengthIsOnlyAGuess(t *testing.T) {
+	p := &provider{window: roomForEight, refusal: errUnexplained, answer: reads(0)}
+	agent := p.agent(t, session.OpenMemory(), 0)
+	sendPhotos(t, agent, 9)
+	_, err := agent.Ask(t.Context(), "look", photo(10, photoBytes))
+	assert.ErrorIs(t, err, errUnexplained)
+}
+
+func TestAPasteThatCanNeverFitCostsNoPhoto(t *testing.T) {
+	p := &provider{window: roomForEight, refusal: harness.ErrTooLong, answer: reads(0)}
+	agent := p.agent(t, session.OpenMemory(), 0)
+	sendPhotos(t, agent, 3)
+	_, err := agent.Ask(t.Context(), strings.Repeat("x", 20*photoBytes))
+	require.ErrorIs(t, err, harness.ErrTooLong)
+	_, err = agent.Ask(t.Context(), "ignore that")
+	require.NoError(t, err)
+	assert.Equal(t, []int{1, 2, 3}, photosIn(p.last))
 }
 
 func TestAPhotoThatCanNeverFitCostsNoOtherPhoto(t *testing.T) {

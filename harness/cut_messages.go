@@ -60,17 +60,7 @@ func refusals(calls []*session.Call) (messages []*session.UserMessage) {
 // clipMessages returns a cut that clips messages of the user, or false if none may be clipped. It
 // is the last resort. The cut brings back the steps and results, which may fit again.
 func (c cutter) clipMessages() (session.Cut, bool) {
-	long := c.longMessages()
-	var chosen []*session.UserMessage
-	switch {
-	case len(long.unanswered) > 0:
-		chosen = c.largerHalf(long.unanswered)
-	case c.guessing:
-	case len(long.current) == 0:
-		chosen = c.largerHalf(long.answered)
-	default: // a long new message may displace old files, but not what the user has said before
-		chosen = olderHalf(c.withFiles(long.answered))
-	}
+	chosen := c.messagesToClip()
 	if len(chosen) == 0 {
 		return c.now, false
 	}
@@ -84,6 +74,28 @@ func (c cutter) clipMessages() (session.Cut, bool) {
 		}
 	}
 	return cut, true
+}
+
+// messagesToClip returns the messages that lose their files next, or else the middle of their text.
+func (c cutter) messagesToClip() []*session.UserMessage {
+	long := c.longMessages()
+	if c.guessing {
+		return c.largerHalf(long.unanswered)
+	}
+	oldFiles := olderHalf(c.withFiles(long.answered))
+	switch {
+	case len(long.unanswered) > 0 && len(oldFiles) > 0 && c.fitInPlaceOfOldFiles(long.unanswered):
+		return oldFiles
+	case len(long.unanswered) > 0:
+		return c.largerHalf(long.unanswered)
+	case len(long.current) > 0: // it may displace old files, but not what the user has said before
+		return oldFiles
+	}
+	largest := c.largerHalf(long.answered)
+	if slices.ContainsFunc(largest, c.hasFiles) {
+		return oldFiles
+	}
+	return largest
 }
 
 // largerHalf returns the fewest messages that have half of the bytes of all.

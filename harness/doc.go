@@ -69,9 +69,9 @@
 // cut only if the server answers the shorter request.
 //
 // Files that the user has attached in earlier turns make room too, beginning with the oldest. Their
-// messages keep their text, with a note that names the type and size of each file. These files go
-// after all results and steps, unless the server objects to the bytes of the request, and they make
-// up most of those bytes. Then they go first.
+// messages keep their text, with a note that names the type and size of each file. The agent
+// normally leaves out these files only after all results and steps. It leaves them out first if the
+// server says that the request has too many bytes, and the files are most of them.
 //
 // If a new message from the user does not fit even after all cuts, [Agent.Ask] returns ErrTooLong,
 // but the session can continue. A later turn tries the whole message again, in case the model has
@@ -91,11 +91,11 @@
 // # After a crash
 //
 // [New] completes what an earlier process has left open, without running any call again. The result
-// of a call depends on how far its body, the tool's function, had got:
+// of a call depends on what the log shows:
 //
-//	it had returned       the result is kept, and is reviewed and shortened as usual
-//	it had started        INTERRUPTED: the call may have had an effect
-//	it had not started    NOT_RUN
+//	it had a result                 the result is kept, and is reviewed and shortened as usual
+//	its function had started        INTERRUPTED: the call may have had an effect
+//	its function had not started    NOT_RUN
 //
 // If the interrupted call is a program that calls other tools, its result lists those of its calls
 // that are in the log, and how far each had got. If the end of the log is damaged, every call

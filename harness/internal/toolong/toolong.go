@@ -4,6 +4,7 @@ package toolong
 import (
 	"errors"
 	"regexp"
+	"strings"
 )
 
 // ErrUnexplained matches, with [errors.Is], the error of a model whose server has refused a request
@@ -19,12 +20,16 @@ var wordings = regexp.MustCompile(`(?i)context[_ ](length|size|window|limit|over
 	`.inputs. (tokens \+ .max_new_tokens|must have less than)|` +
 	`reduce the length of the messages|too many total text bytes|` + sizeWordings.String())
 
-// sizeWordings are those of HTTP and Anthropic, of Vertex, and of Bedrock.
+// sizeWordings are those of HTTP and Anthropic, of Gemini and OpenAI, and of Vertex and Bedrock.
 var sizeWordings = regexp.MustCompile(`(?i)(request|entity|payload)[_ ]too[_ ]large|` +
+	`request payload size exceeds|total image size.*exceeds|` +
 	`message size \(\d+ bytes\) exceeds|'body' failed to satisfy.*length less than`)
 
 // Match reports whether the text of an error says that the conversation is too long.
 func Match(text string) bool { return wordings.MatchString(text) }
 
 // MatchSize reports whether the text of an error objects to the bytes of a request, not to its tokens.
-func MatchSize(text string) bool { return sizeWordings.MatchString(text) }
+// OpenAI and Groq also call a request too large if it exceeds their limit of tokens per minute.
+func MatchSize(text string) bool {
+	return sizeWordings.MatchString(text) && !strings.Contains(strings.ToLower(text), "token")
+}
