@@ -48,8 +48,8 @@ import (
 // or an interface with methods, is an error of New.
 //
 // The rules are those of the Go version that builds your program. Since Go 1.27, they include the
-// methods of encoding/json/v2, and the option "embed" for a struct. New then refuses "embed" for a
-// map or raw JSON, and the option "format".
+// methods of encoding/json/v2, and the option "embed" for a struct. In the arguments, New then
+// refuses "embed" for a map or raw JSON, and the option "format".
 //
 // OpenAI's strict mode makes every field required, so the model must invent a value for an optional
 // pointer. The Responses API uses that mode by default. Send "strict": false, or drop omitempty.

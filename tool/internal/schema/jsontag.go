@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/go-json-experiment/json/jsontext"
 )
@@ -15,13 +16,33 @@ import (
 // reliable than asking for the version of Go, because GOEXPERIMENT can change the default.
 var onJSONv2 = reflect.TypeFor[json.RawMessage]() == reflect.TypeFor[jsontext.Value]()
 
+// Go 1.26 with GOEXPERIMENT=jsonv2 treats two options differently than Go 1.27 does, so these
+// functions try them out.
+var (
+	followsEmbed = sync.OnceValue(func() bool {
+		var probe struct {
+			//lint:ignore SA5008 Go 1.26 does not know the option.
+			Outer struct{ Inner int } `json:",embed"`
+		}
+		written, _ := json.Marshal(probe)
+		return string(written) == `{"Inner":0}`
+	})
+	refusesFormat = sync.OnceValue(func() bool {
+		var probe struct {
+			Data []byte `json:",format:hex"`
+		}
+		_, err := json.Marshal(probe)
+		return err != nil
+	})
+)
+
 // A jsonTag is what encoding/json takes from the tag of a field.
 type jsonTag struct {
 	name      string // empty if the field keeps its Go name
 	omits     bool   // omitempty or omitzero
 	quoted    bool   // the option "string"
 	embed     bool   // the option "embed", if it has an effect
-	hasFormat bool   // the option "format", if it has an effect
+	hasFormat bool   // the option "format", if it makes encoding/json fail
 }
 
 var (
@@ -37,11 +58,11 @@ func parseJSONTag(value string) jsonTag {
 	options := strings.Split(rest, ",")
 	tag := jsonTag{name: nameInTag(name)}
 	if onJSONv2 {
-		tag.hasFormat = strings.Contains(value, ",format:")
+		tag.hasFormat = strings.Contains(value, ",format:") && refusesFormat()
 		for i, option := range options {
 			options[i] = leadingIdentifier.FindString(option)
 		}
-		tag.embed = tag.name == "" && slices.Contains(options, "embed")
+		tag.embed = tag.name == "" && slices.Contains(options, "embed") && followsEmbed()
 	}
 	tag.omits = slices.Contains(options, "omitempty") || slices.Contains(options, "omitzero")
 	tag.quoted = slices.Contains(options, "string")
