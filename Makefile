@@ -4,6 +4,9 @@ FUZZTIME ?= 1000x
 PKG ?= ./plan
 # Property tests draw the same cases in every run. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
+ifneq ($(RAPID_SEED),1) # Go's cache does not notice the seed
+export GOFLAGS := $(shell $(GO) env GOFLAGS) -count=1
+endif
 # make ci also tests with this toolchain, which the go command downloads.
 NEWEST_GO = go1.27.3
 
