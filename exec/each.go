@@ -2,6 +2,7 @@ package exec
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/keywave-go/keywave/plan"
@@ -21,7 +22,7 @@ import (
 // runs, no further call starts. Its error says how the call has ended:
 //
 //	nil               the body has succeeded
-//	*NotRunError      the body never started, for example because of a cancel
+//	*NotRunError      the body never started; its Cause says why, such as a cancel
 //	*PanicError       the body has panicked
 //	*AbandonedError   the body has outlasted the GracePeriod, and may still have an effect
 //	any other         the body has returned this error, together with the result
@@ -36,9 +37,10 @@ import (
 // later call starts until done has returned for it. So does a [Limit] of 1. To keep every later
 // conflicting call from starting, cancel ctx in the body, before it returns its error.
 //
-// Each does not return the errors of single calls. It returns an error if it has had to stop, such
-// as the cause of ctx, or a [*PanicError] if classify or done has panicked. It first cancels the
-// running bodies and waits for them, unless a [GracePeriod] ends that wait.
+// Each does not return the errors of single calls, not even if a domain cannot be reached. It
+// returns an error if it has had to stop, such as the cause of ctx, or a [*PanicError] if classify
+// or done has panicked. It first cancels the running bodies and waits for them, unless a
+// [GracePeriod] ends that wait.
 //
 // The options are those of Run.
 func Each[C, R any](
@@ -56,8 +58,10 @@ func Each[C, R any](
 		calls: calls, classify: classify, body: body, done: done,
 		outcomes: make([]*Outcome, len(calls)),
 	}
-	err := m.run(ctx, opts)
-	m.deliverRest(err)
+	// The function given to Admit can panic in NewLane. The calls then get this error.
+	err := errors.New("the lane could not be opened")
+	defer func() { m.deliverRest(err) }()
+	err = m.run(ctx, opts)
 	return err
 }
 
@@ -107,8 +111,11 @@ func (m *hostMessage[C, R]) deliverRest(err error) {
 		if m.outcomes[i] == nil {
 			m.outcomes[i] = &Outcome{Err: &NotRunError{Call: i, Cause: err}}
 		}
-		// A panic must not cost the later calls their outcomes. Each reports only the first fault.
-		guarded(i, "Commit", m.deliverNext, func(error) {})
+		// Neither a panic nor runtime.Goexit in done may cost the later calls their outcomes, so it
+		// gets a goroutine of its own, as in the lane. Each reports only the first fault.
+		delivered := make(chan struct{})
+		go guarded(i, "Commit", m.deliverNext, func(error) { close(delivered) })
+		<-delivered
 	}
 }
 

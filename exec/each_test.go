@@ -3,6 +3,8 @@ package exec_test
 import (
 	"context"
 	"fmt"
+	"runtime"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -137,6 +139,15 @@ func TestE22EachAnswersEveryCallWhenTheHostPanics(t *testing.T) {
 		})
 		assert.IsType(t, new(exec.PanicError), err)
 		assert.Equal(t, []string{"1s a: ran", "1s b: ran", "1s c: not run"}, h.history)
+
+		h = host{then: func(work, error) { runtime.Goexit() }}
+		assert.Error(t, h.each(t.Context(), slices.Repeat([]work{writer("a", "x", takes(0))}, 4)))
+		assert.Len(t, h.history, 4)
+
+		h = host{}
+		broken := exec.Admit(func() plan.Admission { panic(errTest) })
+		assert.Panics(t, func() { _ = h.each(t.Context(), []work{writer("a", "x", takes(0))}, broken) })
+		assert.Equal(t, []string{"0s a: not run"}, h.history)
 	})
 }
 

@@ -18,10 +18,10 @@ func dispatch(ctx context.Context, calls []Call, history *History) error {
 
 	// This is called once for each call, in the model's order, whatever happens.
 	answer := func(c Call, text string, err error) {
-		switch err.(type) {
+		switch e := err.(type) {
 		case nil:
 		case *exec.NotRunError:
-			text = "The call did not run."
+			text = "The call did not run: " + e.Cause.Error()
 		case *exec.AbandonedError:
 			text = "The call did not stop in time, and may still have an effect."
 		default: // the tool has failed or panicked
@@ -82,7 +82,7 @@ func TestTheDispatcherAnswersEveryCallTruly(t *testing.T) {
 			"a: error: context canceled",
 			"c: done",
 			"c: error: The call did not stop in time, and may still have an effect.",
-			"c: error: The call did not run.",
+			"c: error: The call did not run: context canceled",
 		}, history.lines)
 	})
 }
