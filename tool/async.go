@@ -22,11 +22,14 @@ import (
 //
 // # What holds up other calls
 //
-// An exclusive call waits for all earlier calls, and all later calls wait for it. That includes a
-// call whose tool declares nothing, or whose look-up has failed. Even if such a call times out, the
-// later calls wait until those before it have ended. So declare every tool, and answer a tool with
-// which the model waits for its calls yourself, instead of passing it to Start. A call with invalid
-// arguments or an unknown tool holds up nobody.
+// An exclusive call waits for all earlier calls, and all later calls wait for it. A call is also
+// exclusive if its tool declares nothing, if its classification fails, or if a claim has an empty
+// key. Even if such a call times out, the later calls wait until those before it have ended. So
+// declare every tool, and answer a tool with which the model waits for its calls yourself, instead
+// of passing it to Start.
+//
+// A call with invalid arguments or an unknown tool holds up nobody, and waits only for earlier
+// exclusive calls. So a call that adds tools for later calls must be exclusive.
 //
 // Slow calls can fill the [exec.Limit]. Put their tools into an [exec.Group] that is smaller.
 //
@@ -41,10 +44,12 @@ import (
 // the calls of the whole conversation. [Spec.Timeout] includes the wait for earlier messages, so
 // prefer RunTimeout.
 //
-// With [Pipeline.SkipDependents], a failure skips the conflicting changes of every message that was
-// started before Wait returned that failure. Questions do not keep the model's order, because one
-// would then wait for unrelated slow calls. So a rejection withdraws an earlier "always" only from
-// those later calls of its message that have not started yet.
+// With [Pipeline.SkipDependents], a failed change skips the conflicting changes of every message
+// that was started before Wait returned that failure. A skipped change counts as a failure of its
+// own. A failed read skips nothing, so let a check such as a test write the key that it guards.
+// Questions do not keep the model's order, because one would then wait for unrelated slow calls.
+// So a rejection withdraws an earlier "always" only from those later calls of its message that have
+// not started yet.
 //
 // A question cannot be postponed. If Approve returns [ErrPending], the call ends with
 // [ApprovalUnavailable].
@@ -79,8 +84,8 @@ type Finished struct {
 // last as long as the conversation does, and not only for one request.
 //
 // The options are those of [Run], except that the admission is always [plan.NewKeyed]. OpenAsync
-// refuses any other admission, the modes [AskFirst] and [AskInOrder], and tools that are
-// [Spec.External]. If such a tool is added later, its calls are [NotRun].
+// refuses any other admission, [exec.Flush], the modes [AskFirst] and [AskInOrder], and tools that
+// are [Spec.External]. If such a tool is added later, its calls are [NotRun].
 func (p *Pipeline) OpenAsync(ctx context.Context, t Tools, opts ...exec.Option) (*Async, error) {
 	l, err := p.Open(ctx, t, append([]exec.Option{exec.Admit(plan.NewKeyed)}, opts...)...)
 	if err != nil {

@@ -16,8 +16,8 @@ func checkAsync(l *Lane) error {
 	if l.pipeline.AskWhen != AskEach {
 		return errors.New("with AskFirst and AskInOrder, a question holds up unrelated calls: use AskEach")
 	}
-	if !isKeyed(l.lane) {
-		return fmt.Errorf("%w: async calls need the admission plan.NewKeyed: remove exec.Admit", exec.ErrOption)
+	if err := checkAsyncOptions(l.lane); err != nil {
+		return err
 	}
 	tools, _ := safely(func() ([]*Tool, error) { return l.tools.List(), nil })
 	for _, t := range tools {
@@ -28,13 +28,18 @@ func checkAsync(l *Lane) error {
 	return nil
 }
 
-// isKeyed reports whether a lane has the keyed admission, or a limit of 1, under which all
-// admissions are the same. Options are opaque, and package exec shares no internal package with
-// this one. Reading the fields spares an exported method that no user needs. Both packages are in
-// one module, so a test notices if the fields change.
-func isKeyed(l *exec.Lane) bool {
+// checkAsyncOptions reads unexported fields of the lane. Options are opaque, and package exec shares
+// no internal package with this one, so the alternative is an exported method that no user needs.
+// Both packages are in one module, and a test notices if the fields change.
+func checkAsyncOptions(l *exec.Lane) error {
 	fields := reflect.ValueOf(l).Elem()
-	limit := fields.FieldByName("limit").Int()
-	admission := fields.FieldByName("admission").Elem().Type()
-	return limit == 1 || admission == reflect.TypeOf(plan.NewKeyed())
+	isKeyed := fields.FieldByName("admission").Elem().Type() == reflect.TypeOf(plan.NewKeyed())
+	isSerial := fields.FieldByName("limit").Int() == 1 // whatever the admission
+	switch {
+	case !isKeyed && !isSerial:
+		return fmt.Errorf("%w: async calls need the admission plan.NewKeyed: remove exec.Admit", exec.ErrOption)
+	case !fields.FieldByName("flush").IsNil():
+		return fmt.Errorf("%w: an async result would come before exec.Flush: save it in Observe", exec.ErrOption)
+	}
+	return nil
 }

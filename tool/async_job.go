@@ -6,6 +6,7 @@ import (
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/internal/clip"
 )
 
 // An asyncJob stands in for a job in the lane of an [Async]. This file has all the ways in which
@@ -91,7 +92,7 @@ func (j *asyncJob) Settled(ctx context.Context, o exec.Outcome) error {
 	a.finish(j, j.ending.result)
 	if len(l.failures)+len(l.paused) > 0 {
 		a.forgetReadSetbacks()
-		a.setbacks = append(a.setbacks, setback{j.resultNumber, j.named(l.failures), j.named(l.paused)})
+		a.setbacks = append(a.setbacks, j.setback())
 	}
 	return nil
 }
@@ -107,15 +108,21 @@ type setback struct {
 	paused       []failure // see [Lane.paused]
 }
 
-// named gives the ID of the call to the failures that it has caused. A number would not tell the
-// model which message the call belongs to.
-func (j *asyncJob) named(failures []failure) []failure {
-	for i, f := range failures {
-		if f.cause.index == j.index {
-			failures[i].cause.id = j.written.ID
+// setback returns what the job has added to the lane's lists. It names calls by their IDs, because
+// a number would not tell the model which message is meant.
+func (j *asyncJob) setback() setback {
+	s := setback{j.resultNumber, j.lane.failures, j.lane.paused}
+	self := cause{index: j.index, name: clip.Shorten(j.name, 100), id: j.written.ID}
+	for i := range s.failures {
+		// Even if this call was only skipped: the model may have read of the first failure, and mended it.
+		s.failures[i].cause = self
+	}
+	for i, p := range s.paused {
+		if p.cause.index == j.index {
+			s.paused[i].cause = self
 		}
 	}
-	return failures
+	return s
 }
 
 // unreadSetbacks returns what had gone wrong without the model's knowledge when it made the call,

@@ -246,6 +246,34 @@ func TestT20AFailureIsKeptForACallThatStillWaits(t *testing.T) {
 	})
 }
 
+func TestT20ASkippedChangeIsAFailureOfItsOwn(t *testing.T) {
+	inTalk(t, &tool.Pipeline{SkipDependents: true}, func(t *testing.T, c talk) {
+		c.start(changing("build", "app", 300))
+		c.start(tool.Call{ID: "typo", Name: "change"}, changing("first", "app", 1))
+		assert.Equal(t, []string{"0s typo INVALID_ARGUMENTS"}, c.wait())
+		c.start(changing("second", "app", 1))
+		finished, _ := c.Close()
+		assert.Equal(t, []string{"5m0s build", "5m0s first NOT_RUN", "5m0s second NOT_RUN"}, c.describe(finished))
+		assert.Contains(t, finished[2].Result.Text(), "call first, change")
+	})
+}
+
+func TestT20FailuresCountInTheModelsOrder(t *testing.T) {
+	inTalk(t, &tool.Pipeline{SkipDependents: true}, func(t *testing.T, c talk) {
+		c.start(breaking("slow", "a", 9), changing("next", "a", 1), breaking("b", "b", 1), breaking("c", "c", 2))
+		assert.Equal(t, []string{"1s b", "2s c", "9s slow", "9s next NOT_RUN"}, c.drain())
+	})
+}
+
+func TestT20AnUnrelatedResultDoesNotRenewAFailure(t *testing.T) {
+	inTalk(t, &tool.Pipeline{SkipDependents: true}, func(t *testing.T, c talk) {
+		c.start(breaking("test", "app", 1), changing("first", "b", 2), changing("second", "b", 5))
+		assert.Equal(t, []string{"1s test"}, c.wait())
+		c.start(changing("mend", "app", 10), changing("deploy", "app", 1))
+		assert.Equal(t, []string{"2s first", "7s second", "11s mend", "12s deploy"}, c.drain())
+	})
+}
+
 func askAboutKeys(keys string) func(context.Context, *tool.Invocation) (tool.Verdict, error) {
 	return func(_ context.Context, c *tool.Invocation) (tool.Verdict, error) {
 		if strings.Contains(keys, c.Class.Claims[0].Key) {
@@ -310,7 +338,9 @@ func TestAPausedSubAgentStopsOnlyCallsThatHaveNotReadOfIt(t *testing.T) {
 		require.NoError(t, c.tools.Swap(nil, delegate))
 		c.start(tool.Call{ID: "sub", Name: "delegate"})
 		c.start(changing("unread", "q", 0))
-		assert.Equal(t, []string{"0s sub", "0s unread NOT_RUN"}, c.drain())
+		finished := c.Wait(t.Context(), tool.Call{ID: "unread"})
+		assert.Equal(t, []string{"0s sub", "0s unread NOT_RUN"}, c.describe(finished))
+		assert.Contains(t, finished[1].Result.Text(), "must follow call sub, delegate")
 		c.start(changing("informed", "q", 0))
 		assert.Equal(t, []string{"0s informed"}, c.drain())
 	})
@@ -330,6 +360,7 @@ func TestOpenAsyncRefusesWhatItCannotHonour(t *testing.T) {
 		{tools: []*tool.Tool{browser}, err: "print: an external tool"},
 		{opts: []exec.Option{exec.Admit(plan.NewWaves)}, err: "plan.NewKeyed"},
 		{opts: []exec.Option{exec.Admit(plan.NewSerial)}, err: "plan.NewKeyed"},
+		{opts: []exec.Option{exec.Flush(func(context.Context) error { return nil })}, err: "exec.Flush"},
 		{opts: []exec.Option{exec.Limit(0)}, err: "limit 0"},
 		{opts: []exec.Option{exec.Admit(keyed)}},
 		{opts: []exec.Option{exec.Limit(1)}},
