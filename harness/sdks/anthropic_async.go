@@ -26,8 +26,7 @@ func converseClaudeAsync(ctx context.Context, client anthropic.Client, chat asyn
 	}
 	var unsent news
 	defer func() { // after an error too, the history gets a final result for every call
-		rest, closeErr := running.Close()
-		unsent.finished = append(unsent.finished, rest...)
+		closeErr := chat.close(ctx, running, &unsent)
 		request.Messages = append(request.Messages, claudeNews(unsent)...)
 		err = cmp.Or(err, closeErr)
 	}()
@@ -48,8 +47,8 @@ func converseClaudeAsync(ctx context.Context, client anthropic.Client, chat asyn
 			unsent = news{}
 			continue // Anthropic continues when it gets the message back
 		}
-		unsent = newsAfter(calls)
-		if err := running.Start(unsent.calls); err != nil {
+		unsent, err = chat.start(ctx, running, calls)
+		if err != nil {
 			return err
 		}
 		switch {
@@ -57,6 +56,7 @@ func converseClaudeAsync(ctx context.Context, client anthropic.Client, chat asyn
 			chat.await(ctx, running, &unsent, waitLimit(unsent.waits[0]))
 		case len(unsent.calls) > 0:
 			chat.await(ctx, running, &unsent, patience, unsent.calls...)
+		case len(unsent.finished) > 0: // it has called an unknown tool, and reads so at once
 		case running.Len() > 0: // the model has stopped, but its work is not done
 			chat.await(ctx, running, &unsent, 0)
 		default:
@@ -114,7 +114,6 @@ func claudeNews(n news) []anthropic.MessageParam {
 }
 
 // claudeReply returns a message for the history, without the blocks that Anthropic would refuse.
-// It returns no message if nothing is left. It is anthropicReply for version 2 of the SDK.
 func claudeReply(message *anthropic.Message) []anthropic.MessageParam {
 	var content []anthropic.ContentBlockParamUnion
 	for _, block := range message.Content {
@@ -129,8 +128,12 @@ func claudeReply(message *anthropic.Message) []anthropic.MessageParam {
 			content = append(content, block.ToParam())
 		}
 	}
-	if len(content) == 0 {
+	if len(content) == 0 && message.StopReason == anthropic.StopReasonPauseTurn {
 		return nil
+	}
+	if len(content) == 0 {
+		// Anthropic would join the messages around it, which can have two results for one call.
+		content = append(content, anthropic.NewTextBlock("(no answer)"))
 	}
 	return []anthropic.MessageParam{anthropic.NewAssistantMessage(content...)}
 }

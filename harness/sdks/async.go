@@ -28,8 +28,8 @@ const maxWait = 10 * time.Minute
 
 // open returns the Async for one turn.
 func (c asyncChat) open(ctx context.Context) (*tool.Async, error) {
-	pipeline := &tool.Pipeline{Budget: tool.Budget{Message: 400_000, Files: 16 << 20}}
-	return pipeline.OpenAsync(ctx, c.tools,
+	// As in runCalls, the pipeline is empty, so that a sub-agent keeps the policy of its caller.
+	return new(tool.Pipeline).OpenAsync(ctx, c.tools,
 		exec.Limit(16),
 		exec.Group(semaphore.NewWeighted(8), c.slow...), // so slow calls cannot fill the limit
 		exec.GracePeriod(5*time.Second),
@@ -38,26 +38,54 @@ func (c asyncChat) open(ctx context.Context) (*tool.Async, error) {
 
 // news is what the model has not been sent yet.
 type news struct {
-	calls    []tool.Call // of its last message, except for the waits
+	calls    []tool.Call // those of its last message that were passed to the Async
 	waits    []tool.Call // its calls of the wait tool
 	finished []tool.Finished
 	said     string
 }
 
-// newsAfter returns the news after a message with these calls. The loop answers a wait itself. In
-// the Async it would be exclusive, and so would wait for every call instead of the first result.
-func newsAfter(calls []tool.Call) (n news) {
-	for _, c := range calls {
-		if c.Name == "wait" {
-			n.waits = append(n.waits, c)
-		} else {
-			n.calls = append(n.calls, c)
+// start starts the calls of a message, and returns the news so far.
+func (c asyncChat) start(ctx context.Context, running *tool.Async, calls []tool.Call) (n news, err error) {
+	for _, call := range calls {
+		switch {
+		case call.Name == "wait": // the Async would know no such tool
+			n.waits = append(n.waits, call)
+		case c.tools.Lookup(call.Name) == nil: // Anthropic refuses to hear that such a call is running
+			n.finished = append(n.finished, failed(call, "There is no such tool."))
+		default:
+			n.calls = append(n.calls, call)
 		}
 	}
-	return n
+	return n, running.Start(n.calls)
 }
 
-// await fills in the news. It waits as [tool.Async.Wait] does, but stops when the user writes, or
+func failed(call tool.Call, why string) tool.Finished {
+	return tool.Finished{Call: call, Result: tool.Result{Content: tool.Text(why).Content, IsError: true}}
+}
+
+// add shortens results, and adds them to the news.
+func (c asyncChat) add(ctx context.Context, n *news, finished []tool.Finished) {
+	calls, results := news{finished: finished}.results()
+	shortened, err := shortener.Finish(ctx, c.tools, calls, results, 0)
+	if err != nil { // a long result is better than none
+		shortened = results
+	}
+	for i, r := range shortened {
+		n.finished = append(n.finished, tool.Finished{Call: calls[i], Result: r})
+	}
+}
+
+// close waits for the open calls, so that the news has a final result for each.
+func (c asyncChat) close(ctx context.Context, running *tool.Async, n *news) error {
+	rest, err := running.Close()
+	c.add(ctx, n, rest)
+	for _, call := range n.stillRunning() { // Start has refused their message
+		n.finished = append(n.finished, failed(call, "The call did not run."))
+	}
+	return err
+}
+
+// await adds to the news. It waits as [tool.Async.Wait] does, but stops when the user writes, or
 // after the limit unless that is 0.
 func (c asyncChat) await(ctx context.Context, running *tool.Async, n *news, limit time.Duration, calls ...tool.Call) {
 	ctx, stop := context.WithCancel(ctx)
@@ -70,9 +98,10 @@ func (c asyncChat) await(ctx context.Context, running *tool.Async, n *news, limi
 		n.said = c.listen(ctx)
 		stop()
 	})
-	n.finished = running.Wait(ctx, calls...)
+	finished := running.Wait(ctx, calls...)
 	stop()
 	listening.Wait() // or a message that the user writes at this moment would be lost
+	c.add(ctx, n, finished)
 }
 
 // listen returns the next message of the user, or "" when ctx is done.

@@ -50,7 +50,8 @@ func (h asyncHost) with(slow ...string) oddtools.Host {
 	}
 }
 
-// release has three slow tools that share a key, one that shares nothing, and a quick one.
+// release has three slow tools that share a key, one that shares nothing, an exclusive one,
+// and a quick one.
 func release(t *testing.T) asyncChat {
 	tools := new(tool.Set)
 	add := func(name string, claims plan.Call, takes time.Duration) {
@@ -69,6 +70,7 @@ func release(t *testing.T) asyncChat {
 	add("test", plan.Reads("app"), 2*time.Minute)
 	add("deploy", plan.Writes("app"), time.Minute)
 	add("crawl", plan.Free(), time.Hour)
+	add("shell", plan.Call{}, time.Minute)
 	add("weather", plan.Free(), 0)
 	return asyncChat{tools: tools, slow: []string{"build", "test", "deploy", "crawl"}, show: ignore}
 }
@@ -148,4 +150,55 @@ func TestAnOutageWhileCallsRunLosesNoResult(t *testing.T) {
 		require.NoError(t, say(t.Context(), "Go on."))
 		assert.Equal(t, []string{"5m0s build done", "5m0s weather done"}, slices.Sorted(slices.Values(model.FinalResults)))
 	})
+}
+
+func TestAnUnknownToolIsAnsweredAtOnce(t *testing.T) {
+	forBothLoops(t, func(t *testing.T, provider oddtools.Provider, host asyncHost) {
+		model := provider.Script(t, "a:nope", "s:shell b:nope")
+		require.NoError(t, host(t, oddtools.Client(model), release(t))(t.Context(), "Go."))
+		assert.Equal(t, "0s There is no such tool.", model.FinalResults[0])
+		assert.Len(t, model.FinalResults, 3)
+	})
+}
+
+func TestAnEmptyMessageWhileACallRunsLeavesAValidHistory(t *testing.T) {
+	forBothLoops(t, func(t *testing.T, provider oddtools.Provider, host asyncHost) {
+		model := provider.Script(t, "b:build w:weather", "")
+		require.NoError(t, host(t, oddtools.Client(model), release(t))(t.Context(), "Go."))
+		assert.Contains(t, model.FinalResults, "5m0s build done")
+	})
+}
+
+func TestAnAsyncSubAgentKeepsThePolicyOfItsCaller(t *testing.T) {
+	forBothLoops(t, func(t *testing.T, provider oddtools.Provider, host asyncHost) {
+		model := provider.Script(t, "d:deploy")
+		say := host(t, oddtools.Client(model), release(t))
+		delegate, err := tool.New(tool.Spec[struct{}, string]{
+			Name: "delegate", MakesCalls: true,
+			Run: func(ctx context.Context, _ struct{}) (string, error) { return "", say(ctx, "Deploy.") },
+		})
+		require.NoError(t, err)
+		tools, err := tool.NewSet(delegate)
+		require.NoError(t, err)
+		p := &tool.Pipeline{Policy: func(_ context.Context, c *tool.Invocation) (tool.Verdict, error) {
+			if c.Tool == delegate {
+				return tool.Verdict{Action: tool.Allow}, nil
+			}
+			return tool.Verdict{Reason: "not on Fridays"}, nil
+		}}
+		_, err = p.Run(t.Context(), tools, []tool.Call{{Name: "delegate"}})
+		require.NoError(t, err)
+		require.Len(t, model.FinalResults, 1)
+		assert.Contains(t, model.FinalResults[0], "not on Fridays")
+	})
+}
+
+func TestCallsThatStartHasRefusedAreNotLeftRunning(t *testing.T) {
+	chat := release(t)
+	running, err := chat.open(t.Context())
+	require.NoError(t, err)
+	unsent, err := chat.start(t.Context(), running, []tool.Call{{ID: "w", Name: "weather"}, {Name: "weather"}})
+	require.ErrorContains(t, err, "no ID")
+	require.NoError(t, chat.close(t.Context(), running, &unsent))
+	assert.Empty(t, unsent.stillRunning())
 }

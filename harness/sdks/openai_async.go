@@ -22,8 +22,7 @@ func converseOpenAIAsync(ctx context.Context, client openai.Client, chat asyncCh
 	}
 	var unsent news
 	defer func() { // after an error too, the history gets a result for every call
-		rest, closeErr := running.Close()
-		unsent.finished = append(unsent.finished, rest...)
+		closeErr := chat.close(ctx, running, &unsent)
 		request.Input.OfInputItemList = append(request.Input.OfInputItemList, openAINews(unsent)...)
 		err = cmp.Or(err, closeErr)
 	}()
@@ -40,16 +39,17 @@ func converseOpenAIAsync(ctx context.Context, client openai.Client, chat asyncCh
 		}
 		request.PreviousResponseID, request.Input.OfInputItemList = openai.String(response.ID), nil
 		chat.show(response.OutputText())
-		unsent = newsAfter(calls)
-		if err := running.Start(unsent.calls); err != nil {
+		unsent, err = chat.start(ctx, running, calls)
+		if err != nil {
 			return err
 		}
 		due := withoutAsync(unsent.calls, response)
 		switch {
 		case len(due) > 0: // OpenAI takes no request without these results, however long they take
-			unsent.finished = running.Wait(ctx, due...)
+			chat.add(ctx, &unsent, running.Wait(ctx, due...))
 		case len(unsent.waits) > 0:
 			chat.await(ctx, running, &unsent, waitLimit(unsent.waits[0]))
+		case len(unsent.finished) > 0: // it has called an unknown tool, and reads so at once
 		case running.Len() > 0: // the model has stopped, but its work is not done
 			chat.await(ctx, running, &unsent, 0)
 		default:

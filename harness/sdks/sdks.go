@@ -45,13 +45,14 @@
 //
 // With the loops in anthropic_async.go and openai_async.go, the model keeps working while slow calls
 // run, and the user can write in the meantime. They are built on [tool.Async]. Copy one of them with
-// async.go and attachments.go. The one for OpenAI also needs the last three functions of openai.go.
+// async.go, calls.go and attachments.go. The one for OpenAI also needs the last three functions of
+// openai.go.
 //
 // Such a loop returns only when every call has ended. If a request fails, it waits for the running
 // calls and adds their results to the history. Cancel the context to stop them instead. The loops
 // answer the tool named wait themselves, so none of your tools may have that name. They return an
 // error for empty or repeated call IDs. To share a domain or to add a policy, change asyncChat.open.
-// They are tested against mocks that follow the providers' documentation, and no live provider was asked.
+// They are tested only against mocks that follow the providers' documentation, not with a live provider.
 package sdks
 
 import (

@@ -13,18 +13,22 @@ import (
 func refuseHistory(r request) string {
 	goesByOrder := len(r.Contents) > 0
 	var unanswered []string
-	used, open := map[string]bool{"": true}, map[string]bool{}
+	used, open, answeredHere := map[string]bool{"": true}, map[string]bool{}, map[string]bool{}
 	hasWaitTool := slices.ContainsFunc(r.Tools, func(d declaration) bool { return d.Type == "wait_20261101" })
 	for _, m := range slices.Concat(r.Messages, r.Input, r.Contents) {
 		if m.Role == "assistant" && len(m.Content)+len(m.ToolCalls) == 0 {
 			return "a message of the assistant is empty"
 		}
-		answeredHere := map[string]bool{}
+		if m.Role == "assistant" { // Anthropic joins the messages of the user in between
+			clear(answeredHere)
+		}
 		for _, result := range (request{Messages: parts{m}}).results() {
 			i := slices.Index(unanswered, result.id)
 			switch {
 			case result.running && (!hasWaitTool || result.failed):
 				return "a running call needs the wait tool, and cannot have failed"
+			case result.running && !r.defines(result.id):
+				return "a running call is not one of a custom tool"
 			case i >= 0:
 				unanswered = slices.Delete(unanswered, i, i+1)
 			case !open[result.id]:
@@ -72,4 +76,14 @@ func (m part) callIDs() (ids []string) {
 		}
 	}
 	return ids
+}
+
+// defines reports whether the request has the custom tool that the call with this ID names.
+func (r request) defines(id string) bool {
+	for _, p := range r.parts() {
+		if p.ID == id {
+			return slices.ContainsFunc(r.Tools, func(d declaration) bool { return d.Type == "" && d.Name == p.Name })
+		}
+	}
+	return false
 }

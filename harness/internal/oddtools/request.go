@@ -38,7 +38,8 @@ func (d declaration) schema() json.RawMessage {
 
 // A part is a message, an item or a block.
 type part struct {
-	Type, Role, ID, Status string
+	Type, Role, ID, Name   string
+	Status                 string
 	Async                  bool
 	ToolCalls              []struct{ ID string } `json:"tool_calls"`
 	Text                   *string
