@@ -45,8 +45,8 @@
 // roots starts again from the beginning. From then on, the gateway asks for the roots before it
 // runs any call, and calls run in the order in which the client repeats them.
 //
-// The first program that is allowed to write also makes the gateway ask before every call. The
-// gateway asks before it runs that program, so the program does not run twice.
+// If [Config.Allow] lets programs write, the gateway also asks for the roots before every call,
+// from the first program on. It asks before it runs that program, so that does not run twice.
 //
 // # Which calls wait
 //

@@ -33,9 +33,9 @@
 // again. After a restart, [Workspace.Restore] brings the remembered versions back.
 //
 // A file that the tools have never read has no known version, so a write replaces it, whatever it
-// holds. If people or other agents work in the directory, call [Workspace.ProtectUnseen] to prevent
-// that. An edit then relies on finding its old text in the file, and not on the version that was
-// last read.
+// holds. If people or other agents work in the directory, call [Workspace.ProtectUnseen] to protect
+// the files that were created or changed since the session began. With that setting, an edit relies
+// on finding its old text in the file, and not on the version that was last read.
 //
 // If two calls change the same version of a file, one of them fails, even if they run in different
 // processes on one machine. To ensure that, a call locks the file's directory while it checks the

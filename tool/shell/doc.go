@@ -15,8 +15,8 @@
 //
 // A command has no input and no terminal, and git opens no editor in it. It behaves as in an
 // ordinary bash, except that [Env] turns off pagers, CDPATH, BASH_ENV, TAR_OPTIONS, ripgrep's
-// configuration and git's log.showSignature. If it takes more than half a second, the tool reports
-// its last lines of output as progress, with [tool.Report].
+// configuration and git's log.showSignature. If a command takes more than half a second, the tool
+// reports its last lines of output as progress, with [tool.Report].
 //
 // On Linux, the text of a command must be shorter than 128 KiB. On macOS, the limit is 1 MiB for
 // the command and the environment together.
