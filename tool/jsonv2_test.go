@@ -61,7 +61,6 @@ func TestArgumentsArriveByTheRulesOfTheGoVersion(t *testing.T) {
 	}
 	assertArrives(t, search{Paging{Page: 5}, 2})
 
-	//lint:ignore SA5008 Go 1.26 does not know the option.
 	assertArrives(t, struct {
 		Where Paging `json:",embed"`
 		Count int    `json:",embed"`

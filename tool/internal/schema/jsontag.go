@@ -21,7 +21,6 @@ var onJSONv2 = reflect.TypeFor[json.RawMessage]() == reflect.TypeFor[jsontext.Va
 var (
 	followsEmbed = sync.OnceValue(func() bool {
 		var probe struct {
-			//lint:ignore SA5008 Go 1.26 does not know the option.
 			Outer struct{ Inner int } `json:",embed"`
 		}
 		written, _ := json.Marshal(probe)
