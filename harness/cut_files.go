@@ -38,8 +38,13 @@ func (c cutter) countWithWholeText() (n int) {
 }
 
 // olderHalf returns the first messages, as many as it takes to get half of the data in all files.
+// The user is most likely to ask about the last message, so that is chosen only by itself.
 func olderHalf(messages []*session.UserMessage) []*session.UserMessage {
-	return firstHalf(messages, func(m *session.UserMessage) int { return dataBytes(m.Content) })
+	half := firstHalf(messages, func(m *session.UserMessage) int { return dataBytes(m.Content) })
+	if len(half) > 1 && len(half) == len(messages) {
+		return half[:len(half)-1]
+	}
+	return half
 }
 
 // dropBulkyFiles returns a cut without the older files of the user, or false unless the files of
@@ -55,29 +60,19 @@ func (c cutter) dropBulkyFiles() (session.Cut, bool) {
 		return c.now, false
 	}
 	cut := c.now
-	cut.Messages = map[uint64]int{}
-	maps.Copy(cut.Messages, c.now.Messages)
-	for _, m := range olderHalf(old) {
-		cut.Messages[m.Seq] = textLength(m)
-	}
+	cut.Messages = c.limitsWith(olderHalf(old))
 	return cut, true
 }
 
-// fitInPlaceOfOldFiles reports whether messages that have no answer are no larger than the older
-// ones with files, both in bytes and in tokens. Then their length is not why their turn has failed,
-// and they deserve the room as much as a new message does.
-func (c cutter) fitInPlaceOfOldFiles(unanswered []*session.UserMessage) bool {
-	c.now = c.logged // or the answer would change as the old files go
-	var spareData, spareEstimate int
+// withOldFilesBack returns the limits for messages, without those that the candidate has added for
+// the files of answered messages.
+func (c cutter) withOldFilesBack() map[uint64]int {
+	limits := maps.Clone(c.now.Messages)
+	c.now = c.logged
 	for _, m := range c.withFiles(c.longMessages().answered) {
-		spareData += dataBytes(m.Content)
-		spareEstimate += c.messageBytes(m) - textLength(m)
+		delete(limits, m.Seq)
 	}
-	for _, m := range unanswered {
-		spareData -= dataBytes(m.Content)
-		spareEstimate -= c.messageBytes(m)
-	}
-	return spareData >= 0 && spareEstimate >= 0
+	return limits
 }
 
 // requestBytes estimates the size of a request on the wire, where a file counts with all its data.

@@ -140,6 +140,18 @@ func TestAShortMessageDisplacesTheOldestPhotos(t *testing.T) {
 	assert.Equal(t, []int{3, 4}, photosIn(p.last))
 }
 
+func TestTheNewestAttachmentsGoLastEvenIfTheyAreLargest(t *testing.T) {
+	p := &provider{window: roomForEight, refusal: harness.ErrTooLong, answer: reads(0)}
+	agent := p.agent(t, session.OpenMemory(), 0)
+	sendPhotos(t, agent, 2)
+	_, err := agent.Ask(t.Context(), "look", photo(3, 3*photoBytes))
+	require.NoError(t, err)
+	p.window = tokens(p.last) - 1000
+	_, err = agent.Ask(t.Context(), "what is in the last one?")
+	require.NoError(t, err)
+	assert.Equal(t, []int{3}, photosIn(p.last))
+}
+
 func TestOldPhotosStayIfTheLengthIsOnlyAGuess(t *testing.T) {
 	p := &provider{window: roomForEight, refusal: errUnexplained, answer: reads(0)}
 	agent := p.agent(t, session.OpenMemory(), 0)
@@ -152,7 +164,7 @@ func TestAPasteThatCanNeverFitCostsNoPhoto(t *testing.T) {
 	p := &provider{window: roomForEight, refusal: harness.ErrTooLong, answer: reads(0)}
 	agent := p.agent(t, session.OpenMemory(), 0)
 	sendPhotos(t, agent, 3)
-	_, err := agent.Ask(t.Context(), strings.Repeat("x", 20*photoBytes))
+	_, err := agent.Ask(t.Context(), strings.Repeat("x", 10*photoBytes))
 	require.ErrorIs(t, err, harness.ErrTooLong)
 	_, err = agent.Ask(t.Context(), "ignore that")
 	require.NoError(t, err)

@@ -60,42 +60,43 @@ func refusals(calls []*session.Call) (messages []*session.UserMessage) {
 // clipMessages returns a cut that clips messages of the user, or false if none may be clipped. It
 // is the last resort. The cut brings back the steps and results, which may fit again.
 func (c cutter) clipMessages() (session.Cut, bool) {
-	chosen := c.messagesToClip()
+	long := c.longMessages()
+	oldFiles := olderHalf(c.withFiles(long.answered))
+	var chosen []*session.UserMessage
+	switch {
+	case len(long.unanswered) > 0 && (len(oldFiles) == 0 || c.guessing):
+		// Leaving out old files has not made room for these messages, so those files come back.
+		c.now.Messages = c.withOldFilesBack()
+		chosen = c.largerHalf(long.unanswered)
+	case c.guessing:
+	case len(long.unanswered)+len(long.current) > 0:
+		chosen = oldFiles // a long message may displace files, but not what the user has said before
+	default:
+		chosen = c.largerHalf(long.answered)
+		if slices.ContainsFunc(chosen, c.hasFiles) {
+			chosen = oldFiles
+		}
+	}
 	if len(chosen) == 0 {
 		return c.now, false
 	}
 	cut := c.logged
-	cut.Messages = map[uint64]int{}
-	maps.Copy(cut.Messages, c.now.Messages)
-	for _, m := range chosen {
-		cut.Messages[m.Seq] = keptOfMessage
-		if c.hasFiles(m) { // its text is clipped only if that is not enough
-			cut.Messages[m.Seq] = textLength(m)
-		}
-	}
+	cut.Messages = c.limitsWith(chosen)
 	return cut, true
 }
 
-// messagesToClip returns the messages that lose their files next, or else the middle of their text.
-func (c cutter) messagesToClip() []*session.UserMessage {
-	long := c.longMessages()
-	if c.guessing {
-		return c.largerHalf(long.unanswered)
+// limitsWith returns the limits for messages after one more step for the chosen ones. A message
+// loses its files first, and the middle of its text only if it is chosen again.
+func (c cutter) limitsWith(chosen []*session.UserMessage) map[uint64]int {
+	limits := map[uint64]int{}
+	maps.Copy(limits, c.now.Messages)
+	for _, m := range chosen {
+		limits[m.Seq] = keptOfMessage
+		if c.hasFiles(m) {
+			limits[m.Seq] = textLength(m)
+		}
 	}
-	oldFiles := olderHalf(c.withFiles(long.answered))
-	switch {
-	case len(long.unanswered) > 0 && len(oldFiles) > 0 && c.fitInPlaceOfOldFiles(long.unanswered):
-		return oldFiles
-	case len(long.unanswered) > 0:
-		return c.largerHalf(long.unanswered)
-	case len(long.current) > 0: // it may displace old files, but not what the user has said before
-		return oldFiles
-	}
-	largest := c.largerHalf(long.answered)
-	if slices.ContainsFunc(largest, c.hasFiles) {
-		return oldFiles
-	}
-	return largest
+	return limits
 }
 
 // largerHalf returns the fewest messages that have half of the bytes of all.

@@ -11,7 +11,7 @@ import (
 
 var errExternalInAsync = errors.New("an external tool cannot be async: give it a Run that waits for the result")
 
-// checkAsync returns an error if a lane has a setting under which an [Async] could not keep its promises.
+// checkAsync returns an error if a setting of the lane would break a promise of [Async].
 func checkAsync(l *Lane) error {
 	if l.pipeline.AskWhen != AskEach {
 		return errors.New("with AskFirst and AskInOrder, a question holds up unrelated calls: use AskEach")

@@ -52,7 +52,8 @@
 // calls and adds their results to the history. Cancel the context to stop them instead. The loops
 // answer the tool named wait themselves, so none of your tools may have that name. They return an
 // error for empty or repeated call IDs. To share a domain or to add a policy, change asyncChat.open.
-// They are tested only against mocks that follow the providers' documentation, not with a live provider.
+// They are tested only against mocks that follow the providers' documentation: no live provider
+// was asked.
 package sdks
 
 import (
