@@ -3,6 +3,7 @@ package sdks
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -28,6 +29,9 @@ const maxWait = 10 * time.Minute
 
 // open returns the Async for one turn.
 func (c asyncChat) open(ctx context.Context) (*tool.Async, error) {
+	if c.tools.Lookup("wait") != nil {
+		return nil, errors.New(`the loop answers the tool "wait" itself: give your tool another name`)
+	}
 	// As in runCalls, the pipeline is empty, so that a sub-agent keeps the policy of its caller.
 	return new(tool.Pipeline).OpenAsync(ctx, c.tools,
 		exec.Limit(16),

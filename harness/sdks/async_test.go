@@ -202,3 +202,14 @@ func TestCallsThatStartHasRefusedAreNotLeftRunning(t *testing.T) {
 	require.NoError(t, chat.close(t.Context(), running, &unsent))
 	assert.Empty(t, unsent.stillRunning())
 }
+
+func TestAToolOfTheHostCannotBeNamedWait(t *testing.T) {
+	run := func(context.Context, struct{}) (string, error) { return "", nil }
+	wait, err := tool.New(tool.Spec[struct{}, string]{Name: "wait", Run: run})
+	require.NoError(t, err)
+	chat := release(t)
+	chat.tools, err = tool.NewSet(wait)
+	require.NoError(t, err)
+	_, err = chat.open(t.Context())
+	assert.ErrorContains(t, err, "another name")
+}

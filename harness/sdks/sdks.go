@@ -50,8 +50,8 @@
 //
 // Such a loop returns only when every call has ended. If a request fails, it waits for the running
 // calls and adds their results to the history. Cancel the context to stop them instead. The loops
-// answer the tool named wait themselves, so none of your tools may have that name. They return an
-// error for empty or repeated call IDs. To share a domain or to add a policy, change asyncChat.open.
+// answer the tool named wait themselves, and return an error if one of your tools has that name, or
+// if call IDs are empty or repeated. To share a domain or to add a policy, change asyncChat.open.
 // They are tested only against mocks that follow the providers' documentation: no live provider
 // was asked.
 package sdks
