@@ -153,9 +153,9 @@ func (a *Async) checkIDs(calls []Call) error {
 	return nil
 }
 
-// Wait returns the results that it has not returned before, in the order in which their calls have
-// ended. It waits until there is at least one, and all the given calls have ended. If no call is
-// open, it returns at once.
+// Wait returns the new results, in the order in which their calls have ended. Each result is
+// returned only once. Wait blocks while there is no new result, or while one of the given calls has
+// not ended. It never blocks if [Async.Len] is 0.
 //
 // When ctx is done, Wait returns the results that there are, which may be none. That cancels no
 // call. So a ctx that is already done collects results without waiting.

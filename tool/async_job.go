@@ -32,8 +32,8 @@ func (a *Async) submit(calls []Call) ([]*asyncJob, error) {
 	defer l.mu.Unlock()
 	m, submitted := l.addMessage(a.returned, calls, nil)
 
-	// An ordinary job takes the first seen calls for read. Here the model reads results in another
-	// order, so the job must consider all failures that Prepare shows it.
+	// An ordinary job ignores the failures of the calls before m.seen, which the model has read.
+	// Here the model reads results in any order, so Prepare selects the unread failures instead.
 	m.seen = 0
 
 	// In one sequence for the conversation, a question would wait for each earlier call that is
@@ -44,7 +44,7 @@ func (a *Async) submit(calls []Call) ([]*asyncJob, error) {
 	}
 	jobs := make([]*asyncJob, len(calls))
 	for i, j := range m.jobs {
-		j.turn.end()
+		j.turn.end() // the one that addMessage has put into the lane's sequence
 		j.turn = answers.add(0)
 		j.turn.end()
 		jobs[i] = &asyncJob{job: j, async: a, written: calls[i], resultsRead: a.returned}
@@ -53,7 +53,7 @@ func (a *Async) submit(calls []Call) ([]*asyncJob, error) {
 	_, err := l.lane.Submit(submitted...)
 	if err != nil {
 		for _, j := range jobs {
-			delete(l.jobs, j.index) // no commit will
+			delete(l.jobs, j.index) // the lane has refused the job, so it is never committed
 		}
 	}
 	return jobs, err
@@ -114,7 +114,7 @@ func (j *asyncJob) setback() setback {
 	s := setback{j.resultNumber, j.lane.failures, j.lane.paused}
 	self := cause{index: j.index, name: clip.Shorten(j.name, 100), id: j.written.ID}
 	for i := range s.failures {
-		// Even if this call was only skipped: the model may have read of the first failure, and mended it.
+		// A skipped call names itself too, because the model may have mended the first failure.
 		s.failures[i].cause = self
 	}
 	for i, p := range s.paused {
