@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"runtime"
 	"strings"
 	"sync"
@@ -398,24 +399,41 @@ func TestStartRefusesIDsThatCannotBeToldApart(t *testing.T) {
 }
 
 func TestT21MemoryDoesNotGrowWithTheConversation(t *testing.T) {
+	// The runtime fills caches for each processor, which would look like growth on a large machine.
+	processors := runtime.GOMAXPROCS(1)
+	defer runtime.GOMAXPROCS(processors)
+
 	p := &tool.Pipeline{SkipDependents: true, Policy: askAboutKeys("q")}
 	p.Approve = func(context.Context, tool.Question) (tool.Answer, error) { return tool.Answer{}, nil }
 	p.Observe = func(context.Context, tool.Event) error { return nil }
 	inTalk(t, p, func(t *testing.T, c talk) {
-		heapAfter := func(messages int) int {
-			for i := range messages {
-				key := fmt.Sprint("key", messages, i)
-				c.start(breaking("a", key, 1), changing("b", key, 1), changing("c", "q", 1), changing("d", key+"d", 1))
-				c.drain()
-			}
+		sent := 0
+		sendMessage := func() {
+			sent++
+			key := fmt.Sprint("key", sent)
+			c.start(breaking("a", key, 1), changing("b", key, 1), changing("c", "q", 1), changing("d", key+"d", 1))
+			c.drain()
 			synctest.Wait()
-			runtime.GC()
-			var stats runtime.MemStats
-			runtime.ReadMemStats(&stats)
-			return int(stats.HeapAlloc)
 		}
+		// A plan.Queue forgets its calls in batches, so the heap rises and falls every few messages.
+		lowestHeap := func() int {
+			lowest := math.MaxInt
+			for range 40 {
+				sendMessage()
+				runtime.GC()
+				var stats runtime.MemStats
+				runtime.ReadMemStats(&stats)
+				lowest = min(lowest, int(stats.HeapAlloc))
+			}
+			return lowest
+		}
+
 		const messages = 3000
-		early := heapAfter(100)
-		assert.Less(t, heapAfter(messages)-early, 30*messages, "bytes")
+		early := lowestHeap()
+		for range messages {
+			sendMessage()
+		}
+		growth := lowestHeap() - early
+		assert.Less(t, growth, 30*messages, "bytes")
 	}, exec.In(exec.NewDomain()))
 }
