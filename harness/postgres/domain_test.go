@@ -110,6 +110,10 @@ func replicate(t *testing.T, option string) (primary, standby *server) {
 	acquire(t, open(t, primary.url("postgres")))
 	other := *primary
 	other.dir += "2"
+	t.Cleanup(func() { // before the directory is removed
+		primary.showLogIfFailed(t)
+		other.showLogIfFailed(t)
+	})
 	backup := filepath.Join(filepath.Dir(primary.program), "pg_basebackup")
 	out, err := primary.command(backup, "-D", other.dir, "-d", primary.url("postgres"), "-c", "fast", "-N", option).CombinedOutput()
 	require.NoError(t, err, string(out))

@@ -144,6 +144,15 @@ func (s *server) start() error {
 	}
 }
 
+// showLogIfFailed helps to tell a fault of the server from one of keywave.
+func (s *server) showLogIfFailed(t *testing.T) {
+	if !t.Failed() {
+		return
+	}
+	log, _ := os.ReadFile(s.dir + ".log") // a server that has never started has none
+	t.Logf("log of the server in %s:\n%s", s.dir, log)
+}
+
 // crash ends the server as a crash would, and starts it again.
 func (s *server) crash(t *testing.T) {
 	require.NoError(t, s.process.Process.Kill())
