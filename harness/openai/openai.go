@@ -41,7 +41,7 @@
 //
 // Some refusals would meet every later request too, so the request is changed and sent again:
 //
-//   - Images are replaced by a text.
+//   - All images are replaced by a text, even if the server only limits their number.
 //   - A short message of the assistant is put between results and a message of the user.
 //   - Reasoning that the server does not take back is left out.
 //   - Alternatives at the top of a schema move to its description.
