@@ -6,16 +6,17 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
 )
 
-// An Async runs the calls of a conversation in which the model does not wait for its calls, as with
-// the async tools of OpenAI and Anthropic. Conflicting calls run in the model's order, across all
-// messages. Any other call starts at once, within the limits, and each result is available as soon
-// as its call has ended. Every call gets exactly one result, which has passed the pipeline's Review
-// and Budget as in [Pipeline.Run].
+// An Async runs the calls of a model that goes on writing while earlier calls are still running, as
+// it does with the async tools of OpenAI and Anthropic. A call waits for each earlier call that it
+// conflicts with, whichever message that came in. Any other call starts at once, within the limits,
+// and each result is available as soon as its call has ended. Every call gets exactly one result,
+// which has passed the pipeline's Review and Budget as in [Pipeline.Run].
 //
 // Create one for each conversation with [Pipeline.OpenAsync], and always close it. Its methods are
 // safe for concurrent use. Package harness/sdks has a whole loop for each of the two providers.
@@ -60,6 +61,7 @@ import (
 // calls of its message have ended. While a slow call runs, it therefore keeps the later calls with
 // their results. Nothing is stored, so the calls end with the process.
 type Async struct {
+	id       uint64 // unique in the process
 	lane     *Lane
 	setbacks []setback // only the goroutine that drives the lane uses them
 
@@ -73,6 +75,9 @@ type Async struct {
 	changed  chan struct{}        // is closed and replaced when ready changes
 	closed   bool
 }
+
+// conversations counts the Asyncs of this process.
+var conversations atomic.Uint64
 
 // Finished is a call of an [Async] that has ended, with its final result.
 type Finished struct {
@@ -98,7 +103,13 @@ func (p *Pipeline) OpenAsync(ctx context.Context, t Tools, opts ...exec.Option) 
 	// The lane reads this only for a job, and none has been submitted yet.
 	l.cannotPostpone = "an async call cannot be postponed, so the host must wait for the answer"
 
-	a := &Async{lane: l, ended: make(chan struct{}), open: map[string]*asyncJob{}, changed: make(chan struct{})}
+	a := &Async{
+		id:      conversations.Add(1),
+		lane:    l,
+		ended:   make(chan struct{}),
+		open:    map[string]*asyncJob{},
+		changed: make(chan struct{}),
+	}
 	go a.awaitLane()
 	return a, nil
 }
@@ -181,7 +192,7 @@ func (a *Async) mustWait(calls []Call) bool {
 	}
 	return slices.ContainsFunc(calls, func(c Call) bool {
 		j := a.open[c.ID]
-		return j != nil && !j.hasResult
+		return j != nil && !j.timing.HasResult()
 	})
 }
 
@@ -218,7 +229,7 @@ func (a *Async) awaitLane() {
 	defer a.mu.Unlock()
 	byIndex := func(x, y *asyncJob) int { return x.index - y.index }
 	for _, j := range slices.SortedFunc(maps.Values(a.open), byIndex) {
-		if !j.hasResult {
+		if !j.timing.HasResult() {
 			a.finish(j, j.undelivered(a.laneErr))
 		}
 	}
@@ -226,7 +237,7 @@ func (a *Async) awaitLane() {
 
 // finish gives a call its final result. It is called with the lock held.
 func (a *Async) finish(j *asyncJob, r Result) {
-	j.hasResult, j.resultNumber = true, a.returned+len(a.ready)
+	j.timing.End(a.returned + len(a.ready))
 	a.ready = append(a.ready, Finished{j.written, r})
 	a.announce()
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/internal/asynccall"
 	"github.com/keywave-go/keywave/tool/internal/clip"
 )
 
@@ -16,13 +17,9 @@ type asyncJob struct {
 	*job
 
 	// The creator sets these, and they never change.
-	async       *Async
-	written     Call // as the model wrote it; the driver replaces the Invocation of the job
-	resultsRead int  // how many results the model had read when it made the call
-
-	// The lock of the Async guards these.
-	hasResult    bool
-	resultNumber int // how many results came before its own
+	async   *Async
+	written Call            // as the model wrote it; the driver replaces the Invocation of the job
+	timing  *asynccall.Call // it ends only while the lock of the Async is held
 }
 
 // submit passes the calls of a message to the lane. It is called with the lock of the Async held.
@@ -47,7 +44,8 @@ func (a *Async) submit(calls []Call) ([]*asyncJob, error) {
 		j.turn.end() // the one that addMessage has put into the lane's sequence
 		j.turn = answers.add(0)
 		j.turn.end()
-		jobs[i] = &asyncJob{job: j, async: a, written: calls[i], resultsRead: a.returned}
+		timing := &asynccall.Call{Conversation: a.id, ResultsRead: a.returned}
+		jobs[i] = &asyncJob{job: j, async: a, written: calls[i], timing: timing}
 		submitted[i] = jobs[i]
 	}
 	_, err := l.lane.Submit(submitted...)
@@ -72,7 +70,19 @@ func (j *asyncJob) Prepare(ctx context.Context) (exec.Decision, error) {
 		j.refuse(NotRun, errExternalInAsync)
 	}
 	j.lane.failures, j.lane.paused = j.unreadSetbacks()
-	return j.job.Prepare(ctx)
+	return j.job.Prepare(j.withTiming(ctx))
+}
+
+// Approve implements [exec.Job].
+func (j *asyncJob) Approve(ctx context.Context) bool { return j.job.Approve(j.withTiming(ctx)) }
+
+// Run implements [exec.Job].
+func (j *asyncJob) Run(ctx context.Context) exec.Outcome { return j.job.Run(j.withTiming(ctx)) }
+
+// withTiming lets package files tell whether the model knew the result of a read, both in a body
+// and in a preview.
+func (j *asyncJob) withTiming(ctx context.Context) context.Context {
+	return asynccall.With(ctx, j.timing)
 }
 
 // Settled implements [exec.Job]. It also does the work of Commit. The lane admits no conflicting
@@ -103,15 +113,15 @@ func (j *asyncJob) Commit(context.Context) error { return nil }
 // A setback is a result that keeps dependent calls from running, unless the model has made them
 // after it has read that result.
 type setback struct {
-	resultNumber int
-	failures     []failure // see [Lane.failures]
-	paused       []failure // see [Lane.paused]
+	of       *asynccall.Call
+	failures []failure // see [Lane.failures]
+	paused   []failure // see [Lane.paused]
 }
 
 // setback returns what the job has added to the lane's lists. It names calls by their IDs, because
 // a number would not tell the model which message is meant.
 func (j *asyncJob) setback() setback {
-	s := setback{j.resultNumber, j.lane.failures, j.lane.paused}
+	s := setback{j.timing, j.lane.failures, j.lane.paused}
 	self := cause{index: j.index, name: clip.Shorten(j.name, 100), id: j.written.ID}
 	for i := range s.failures {
 		// A skipped call names itself too, because the model may have mended the first failure.
@@ -129,7 +139,7 @@ func (j *asyncJob) setback() setback {
 // or has gone wrong since.
 func (j *asyncJob) unreadSetbacks() (failures, paused []failure) {
 	for _, s := range j.async.setbacks {
-		if s.resultNumber >= j.resultsRead {
+		if s.of.UnreadBy(j.timing) {
 			failures = append(failures, s.failures...)
 			paused = append(paused, s.paused...)
 		}
@@ -143,9 +153,9 @@ func (j *asyncJob) unreadSetbacks() (failures, paused []failure) {
 func (a *Async) forgetReadSetbacks() {
 	readByAll := a.returned
 	for _, j := range a.open {
-		if !j.hasResult {
-			readByAll = min(readByAll, j.resultsRead)
+		if !j.timing.HasResult() {
+			readByAll = min(readByAll, j.timing.ResultsRead)
 		}
 	}
-	a.setbacks = slices.DeleteFunc(a.setbacks, func(s setback) bool { return s.resultNumber < readByAll })
+	a.setbacks = slices.DeleteFunc(a.setbacks, func(s setback) bool { return s.of.IsAmongFirst(readByAll) })
 }

@@ -123,14 +123,15 @@ func (w *workspace) read(ctx context.Context, in *readArgs) (v readValue, err er
 	if err == nil {
 		v, err = page.value()
 	}
+	read := originOf(ctx, call)
 	switch { // after any other error, such as a cancel, the agent knows nothing new
 	case err == nil:
 		w.seen.Store(p.Key, version)
-		w.received.add(p.Key, version, v, originOf(call))
-		in.shortened = func(shown readValue) { w.received.shorten(p.Key, shown, originOf(call)) }
+		w.received.add(p.Key, version, v, read)
+		in.shortened = func(shown readValue) { w.received.shorten(p.Key, shown, read) }
 	case err == errNotText, err == errNoBOM:
 		w.seen.Store(p.Key, version)
-		w.received.addWhole(p.Key, version, originOf(call))
+		w.received.addWhole(p.Key, version, read)
 	case errors.Is(err, fs.ErrNotExist):
 		w.seen.Store(p.Key, absent)
 	case errors.Is(err, errDirectory), errors.Is(err, errNotFile), errors.Is(err, errTooLarge):

@@ -2,11 +2,13 @@ package files
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"slices"
 	"sync"
 
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/asynccall"
 )
 
 // receipts records what the model has received of each file, for [Workspace.ProtectUnseen]. That
@@ -51,28 +53,39 @@ func partsOf(v readValue, read origin) (parts []sentText) {
 	return append(parts, sentText{from, startOfLine(v.To + 1), read})
 }
 
-// An origin identifies a call: first a call of the model, then the call that this one has made, and
-// so on. It is no [tool.Invocation], which would keep the arguments alive.
-type origin []callPosition
+// An origin identifies a call. It is no [tool.Invocation], which would keep the arguments alive.
+type origin struct {
+	path  []callPosition  // first a call of the model, then the call that this one has made, and so on
+	async *asynccall.Call // nil unless it belongs to a [tool.Async]
+}
 
 type callPosition struct {
 	submission uint64
 	index      int
 }
 
-func originOf(call *tool.Invocation) origin {
+func originOf(ctx context.Context, call *tool.Invocation) origin {
+	return origin{pathTo(call), asynccall.Of(ctx)}
+}
+
+func pathTo(call *tool.Invocation) []callPosition {
 	if call == nil {
 		return nil
 	}
-	return append(originOf(call.Parent), callPosition{call.Submission, call.Index})
+	return append(pathTo(call.Parent), callPosition{call.Submission, call.Index})
+}
+
+// unknownTo reports whether another call was made before the result of o had arrived.
+func (o origin) unknownTo(other origin) bool {
+	return o.madeWith(other) || o.async.UnreadBy(other.async)
 }
 
 // madeWith reports whether two calls, or the programs that have made them, were submitted together.
 // The author of one cannot have known the result of the other.
 func (o origin) madeWith(other origin) bool {
-	for i := range min(len(o), len(other)) {
-		if o[i] != other[i] {
-			return o[i].submission == other[i].submission
+	for i := range min(len(o.path), len(other.path)) {
+		if o.path[i] != other.path[i] {
+			return o.path[i].submission == other.path[i].submission
 		}
 	}
 	return false
@@ -83,7 +96,7 @@ func (r *receipt) isWholeFor(call origin) bool {
 	end := startOfLine(1)
 	for _, part := range r.parts {
 		continues := part.from.compare(end) <= 0 && part.to.compare(end) > 0
-		if continues && !part.read.madeWith(call) {
+		if continues && !part.read.unknownTo(call) {
 			end = part.to
 		}
 	}
@@ -155,7 +168,7 @@ func (s *receipts) shorten(key string, shown readValue, read origin) {
 	if r == nil {
 		return
 	}
-	isOfRead := func(part sentText) bool { return len(read) > 0 && slices.Equal(part.read, read) }
+	isOfRead := func(part sentText) bool { return len(read.path) > 0 && slices.Equal(part.read.path, read.path) }
 	if slices.ContainsFunc(r.parts, isOfRead) {
 		r.parts = slices.DeleteFunc(r.parts, isOfRead)
 		r.add(shown, read)

@@ -34,7 +34,7 @@ func (w *workspace) restoreRead(result tool.Result) {
 		return
 	}
 	w.seen.Store(p.Key, v.Version)
-	w.received.add(p.Key, v.Version, v, nil)
+	w.received.add(p.Key, v.Version, v, origin{})
 }
 
 // readHeader matches [readValue.header].

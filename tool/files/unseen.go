@@ -19,7 +19,8 @@ import (
 //
 // A read in the same message does not count, because the model has not yet got its result. Neither
 // does cat in a shell, or naming the version. A program's read counts for the calls that the
-// program makes afterwards, and for later messages, unless [ConfirmSeen] objects.
+// program makes afterwards, and for later messages, unless [ConfirmSeen] objects. In a [tool.Async],
+// a read counts only for the messages that are started after Wait has returned its result.
 //
 // An edit needs no read, since it keeps the rest. It also succeeds in a file that has changed
 // since it was read, for example by a formatter, if its text matches exactly once and it names no
@@ -69,7 +70,7 @@ func (w *workspace) mustBeSeen(ctx context.Context, call *tool.Invocation, p key
 	if err != nil || version == next {
 		return err
 	}
-	if !w.received.has(p.Key, version, originOf(call)) {
+	if !w.received.has(p.Key, version, originOf(ctx, call)) {
 		return errUnseen
 	}
 	if w.confirmSeen == nil || w.received.isOwn(p.Key) {
