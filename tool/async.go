@@ -10,6 +10,7 @@ import (
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/internal/asynccall"
 )
 
 // An Async runs the calls of a model that goes on writing while earlier calls are still running, as
@@ -61,7 +62,8 @@ import (
 // calls of its message have ended. While a slow call runs, it therefore keeps the later calls with
 // their results. Nothing is stored, so the calls end with the process.
 type Async struct {
-	id       uint64 // unique in the process
+	id       uint64          // unique in the process
+	outer    *asynccall.Call // whose body has opened this Async, or nil
 	lane     *Lane
 	setbacks []setback // only the goroutine that drives the lane uses them
 
@@ -105,6 +107,7 @@ func (p *Pipeline) OpenAsync(ctx context.Context, t Tools, opts ...exec.Option) 
 
 	a := &Async{
 		id:      conversations.Add(1),
+		outer:   asynccall.Of(ctx),
 		lane:    l,
 		ended:   make(chan struct{}),
 		open:    map[string]*asyncJob{},

@@ -130,7 +130,8 @@ type Invocation struct {
 
 	// Submission is a number, unique in the process, that the calls of one Run or [Lane.Submit]
 	// share, as do those of [Lane.SubmitAfter] while no further result is seen. Whoever has made
-	// these calls did not know the result of any of them.
+	// these calls did not know the result of any of them. In an [Async], the number changes when
+	// any result has been returned, so calls with an earlier number can still be open.
 	Submission uint64
 
 	problems  []string  // with the arguments

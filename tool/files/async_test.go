@@ -2,6 +2,7 @@ package files
 
 import (
 	"context"
+	"errors"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -126,49 +127,70 @@ func TestAnOrdinaryReadCountsInAnAsync(t *testing.T) {
 	assert.Equal(t, "x", w.text("a"))
 }
 
-// startProgram starts a call that reads the file "a", and then does something else.
-func (w *asyncWorld) startProgram(then func(context.Context) error) {
+// A nestedRun runs a call for a program.
+type nestedRun func(ctx context.Context, tools *tool.Set, c tool.Call) error
+
+var nestedRuns = map[string]nestedRun{
+	"Run": func(ctx context.Context, tools *tool.Set, c tool.Call) error {
+		_, err := tool.Run(ctx, tools, []tool.Call{c})
+		return err
+	},
+	"Async": func(ctx context.Context, tools *tool.Set, c tool.Call) error {
+		running, err := new(tool.Pipeline).OpenAsync(ctx, tools)
+		if err != nil {
+			return err
+		}
+		c.ID = "nested"
+		startErr := running.Start([]tool.Call{c})
+		_, closeErr := running.Close()
+		return errors.Join(startErr, closeErr)
+	},
+}
+
+// startProgram starts a call that does some work, and makes the calls for it itself.
+func (w *asyncWorld) startProgram(name string, work func(context.Context) error) tool.Call {
 	program, err := tool.New(tool.Spec[struct{}, string]{
-		Name:     "program",
+		Name:     name,
 		Classify: func(struct{}) (plan.Call, error) { return plan.Call{ConcurrencySafe: true, MakesCalls: true}, nil },
-		Run: func(ctx context.Context, _ struct{}) (string, error) {
-			_, err := tool.Run(ctx, w.tools, []tool.Call{call("read", "path", "a")})
-			if err != nil {
-				return "", err
-			}
-			return "done", then(ctx)
-		},
+		Run:      func(ctx context.Context, _ struct{}) (string, error) { return "done", work(ctx) },
 	})
 	require.NoError(w.t, err)
 	require.NoError(w.t, w.tools.Swap(nil, program))
-	w.start("program", call("program"))
+	return w.start(name, call(name))
 }
 
 func TestTheReadOfAnAsyncProgramCountsForItsOwnWrite(t *testing.T) {
-	w := newAsyncWorld(t)
-	w.startProgram(func(ctx context.Context) error {
-		_, err := tool.Run(ctx, w.tools, []tool.Call{call("write", "path", "a", "content", "x")})
-		return err
-	})
+	for name, run := range nestedRuns {
+		w := newAsyncWorld(t)
+		w.startProgram("program", func(ctx context.Context) error {
+			assert.NoError(t, run(ctx, w.tools, call("read", "path", "a")))
+			return run(ctx, w.tools, call("write", "path", "a", "content", "x"))
+		})
 
-	w.finish()
-	assert.Equal(t, "x", w.text("a"))
+		w.finish()
+		assert.Equal(t, "x", w.text("a"), name)
+	}
 }
 
 func TestTheReadOfARunningAsyncProgramCountsForNoOtherCall(t *testing.T) {
-	w := newAsyncWorld(t)
-	hasRead := make(chan struct{})
-	w.startProgram(func(context.Context) error {
-		close(hasRead)
-		<-w.proceed
-		return nil
-	})
-	<-hasRead
-	unrelated := w.start("unrelated", call("read", "path", "b"))
-	w.running.Wait(t.Context(), unrelated)
-	write := w.start("write", call("write", "path", "a", "content", "x"))
-	w.running.Wait(t.Context(), write)
+	for name, run := range nestedRuns {
+		w := newAsyncWorld(t)
+		hasRead := make(chan struct{})
+		w.startProgram("reader", func(ctx context.Context) error {
+			assert.NoError(t, run(ctx, w.tools, call("read", "path", "a")))
+			close(hasRead)
+			<-w.proceed
+			return nil
+		})
+		<-hasRead
+		unrelated := w.start("unrelated", call("read", "path", "b"))
+		w.running.Wait(t.Context(), unrelated)
+		writer := w.startProgram("writer", func(ctx context.Context) error {
+			return run(ctx, w.tools, call("write", "path", "a", "content", "x"))
+		})
+		w.running.Wait(t.Context(), writer)
 
-	w.finish()
-	assert.Equal(t, "mine", w.text("a"))
+		w.finish()
+		assert.Equal(t, "mine", w.text("a"), name)
+	}
 }

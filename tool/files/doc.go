@@ -37,6 +37,9 @@
 // the files that were created or changed since the session began. With that setting, an edit relies
 // on finding its old text in the file, and not on the version that was last read.
 //
+// A read updates the remembered version when it runs, even if the model gets its result only later,
+// as in a [tool.Async]. ProtectUnseen keeps a write from relying on such a read.
+//
 // If two calls change the same version of a file, one of them fails, even if they run in different
 // processes on one machine. To ensure that, a call locks the file's directory while it checks the
 // version and replaces the file. It uses flock, or a named object on Windows, and fails if another

@@ -26,6 +26,9 @@ type Change struct {
 // or a move that replaces a file. For other calls, it returns nil. An error is one that the call
 // would fail with; of a reading call, only the paths are checked. Preview changes nothing,
 // and does not count as reading the file.
+//
+// In a [tool.Async], pass the context that Policy or Approve was given. With any other, Preview
+// cannot tell that the model has not got the result of a read yet, although the call itself can.
 func (ws *Workspace) Preview(ctx context.Context, call *tool.Invocation) (*Change, error) {
 	switch call.Call.Name {
 	case "write":

@@ -19,8 +19,13 @@ import (
 //
 // A read in the same message does not count, because the model has not yet got its result. Neither
 // does cat in a shell, or naming the version. A program's read counts for the calls that the
-// program makes afterwards, and for later messages, unless [ConfirmSeen] objects. In a [tool.Async],
-// a read counts only for the messages that are started after Wait has returned its result.
+// program makes afterwards, and for later messages, unless [ConfirmSeen] objects. Within a
+// [tool.Async], a read counts only for the messages that are started after Wait has returned its
+// result. Once the conversation continues outside of that Async, all of its reads count.
+//
+// The tools notice when the Budget of the pipeline that runs a read leaves out lines. They do not
+// notice when a result is changed or withheld in another way, as by a Review, a failed Observe or
+// [tool.Pipeline.Finish]. If that can happen in your host, add [ConfirmSeen].
 //
 // An edit needs no read, since it keeps the rest. It also succeeds in a file that has changed
 // since it was read, for example by a formatter, if its text matches exactly once and it names no

@@ -7,10 +7,12 @@ import (
 	"sync/atomic"
 )
 
-// A Call is a call of the model. The calls that its body makes share it.
+// A Call is a call of an Async. The calls that its body makes share it, unless the body opens an
+// Async of its own.
 type Call struct {
 	Conversation uint64 // unique in the process
 	ResultsRead  int    // how many results the model had read when it made the call
+	Outer        *Call  // the call whose body has opened its Async, or nil
 
 	// The place of its result among all results, from 1, or 0 if it has none yet. It is atomic
 	// because the bodies of other calls read it while this one ends.
@@ -30,12 +32,17 @@ func (c *Call) IsAmongFirst(n int) bool {
 }
 
 // UnreadBy reports whether the model made another call of the same conversation before it had read
-// the result of c. A call that is not async is nil.
+// the result of c. The outer calls of both count too. A call that is not async is nil.
 func (c *Call) UnreadBy(other *Call) bool {
-	if c == nil || other == nil || c == other || c.Conversation != other.Conversation {
-		return false
+	for ; c != nil; c = c.Outer {
+		for o := other; o != nil; o = o.Outer {
+			areSiblings := o != c && o.Conversation == c.Conversation
+			if areSiblings && !c.IsAmongFirst(o.ResultsRead) {
+				return true
+			}
+		}
 	}
-	return !c.IsAmongFirst(other.ResultsRead)
+	return false
 }
 
 type callKey struct{}
