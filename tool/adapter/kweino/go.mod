@@ -4,7 +4,7 @@ go 1.26.1
 
 require (
 	github.com/cloudwego/eino v0.9.22
-	github.com/keywave-go/keywave v0.0.0-20261226211944-66de83f5ab64
+	github.com/keywave-go/keywave v0.0.0-20261227001327-9cc921c3462e
 	github.com/stretchr/testify v1.10.0
 )
 

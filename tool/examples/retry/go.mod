@@ -4,7 +4,7 @@ go 1.26.1
 
 require (
 	github.com/cenkalti/backoff/v5 v5.0.3
-	github.com/keywave-go/keywave v0.0.0-20261226211944-66de83f5ab64
+	github.com/keywave-go/keywave v0.0.0-20261227001327-9cc921c3462e
 )
 
 require (
