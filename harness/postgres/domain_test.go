@@ -174,15 +174,19 @@ default_pool_size = 3
 	})
 	url = fmt.Sprintf("postgres://keywave@127.0.0.1:%d/%s", port, config.Database)
 	require.Eventually(t, func() bool {
-		c, err := pgx.Connect(t.Context(), url)
+		c, err := pgx.Connect(t.Context(), withoutTLS(url))
 		return err == nil && c.Close(context.Background()) == nil
 	}, time.Minute, 20*time.Millisecond)
 	return url
 }
 
+// withoutTLS keeps pgx from trying TLS on a connection of its own. A busy pooler goes on counting
+// closed connections for a while, so those attempts could fill it before a test has begun.
+func withoutTLS(url string) string { return url + "?sslmode=disable" }
+
 func TestOpenWaitsForAFullPooler(t *testing.T) {
 	url := startPooler(t, newDatabase(t), "max_client_conn = 3")
-	others := []*pgx.Conn{connect(t, url), connect(t, url)}
+	others := []*pgx.Conn{connect(t, withoutTLS(url)), connect(t, withoutTLS(url))}
 	makeRoom := func(error) { others[0].Close(t.Context()) }
 	c, err := postgres.OpenWith(t.Context(), url, postgres.Options{PoolSize: 1, OnFull: makeRoom})
 	require.NoError(t, err)
