@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat 8b2857d2c7ef6139e36e1d4fc7bea026c508b289 $(MODULES)
+	.ci/compat 7719533d3b7c0b893cc42acd108d8ff5580487ae $(MODULES)
