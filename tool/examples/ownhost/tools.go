@@ -1,0 +1,67 @@
+package main
+
+import (
+	"context"
+
+	"github.com/keywave-go/keywave/plan"
+)
+
+// A Tool is the host's own tool type. Only Claims is there for keywave.
+type Tool struct {
+	Claims        func(Args) plan.Call
+	Run           func(context.Context, Args) (string, error)
+	NeedsApproval bool
+}
+
+func (c *Conversation) newTools() map[string]Tool {
+	root := c.workspace.root
+	return map[string]Tool{
+		"read": {
+			Claims: func(in Args) plan.Call { return orAlone(root.Reads(in.Path)) },
+			Run:    c.workspace.read,
+		},
+		"edit": {
+			Claims:        func(in Args) plan.Call { return orAlone(root.Writes(in.Path)) },
+			Run:           c.workspace.edit,
+			NeedsApproval: true,
+		},
+		"ask_user": {
+			Claims: func(Args) plan.Call { return plan.Call{MakesCalls: true} },
+			Run:    func(ctx context.Context, in Args) (string, error) { return c.ask(ctx, in.Text) },
+		},
+		"review": {
+			Claims: func(Args) plan.Call {
+				claims := orAlone(root.Reads("."))
+				claims.MakesCalls = true
+				return claims
+			},
+			Run: func(ctx context.Context, in Args) (string, error) {
+				return c.subAgent("read", "ask_user").work(ctx, in.Text)
+			},
+		},
+	}
+}
+
+// orAlone makes a call exclusive if its path has no key, such as one outside the workspace.
+func orAlone(claims plan.Call, err error) plan.Call {
+	if err != nil {
+		return plan.Call{}
+	}
+	return claims
+}
+
+// read opens the file through the root, which refuses a path that leads out of it.
+func (w Workspace) read(_ context.Context, in Args) (string, error) {
+	data, err := w.root.ReadFile(in.Path)
+	return string(data), err
+}
+
+// edit appends to a file. It needs no lock, because no other call uses the file in the meantime.
+func (w Workspace) edit(ctx context.Context, in Args) (string, error) {
+	old, err := w.read(ctx, in)
+	if err != nil {
+		return "", err
+	}
+	err = w.root.WriteFile(in.Path, []byte(old+in.Text), 0o666)
+	return "edited", err
+}
