@@ -22,10 +22,11 @@
 // One Run keeps only its own calls apart. To keep the calls of concurrent runs apart too, give them
 // the same [Domain], which works like a table of locks:
 //
-//	domain := exec.NewDomain() // once for the process
+//	domain := exec.NewDomain() // once for all conversations that share data
 //	results, err := exec.Run(ctx, calls, body, exec.In(domain))
 //
-// [Tenant] divides a domain among customers who share no data. With [CheckClaims], a storage layer
+// While an exclusive call waits or runs, all later calls in its domain wait too. So give unrelated
+// workspaces their own domains, or divide one with [Tenant]. With [CheckClaims], a storage layer
 // can verify that a call has declared what it uses.
 //
 // Three options limit how many calls run at once. [Limit] applies to one run, and [Shared] to all
@@ -39,8 +40,9 @@
 // declares nothing is trusted and runs. [StrictNesting] refuses both kinds, with or without a
 // domain.
 //
-// A sub-agent usually cannot know beforehand what it will use. Set [plan.Call.MakesCalls] for it.
-// The outer call then holds no claims, and each nested call takes its own. Work that continues
+// For a sub-agent, claim what it may use, and also set [plan.Call.MakesCalls]. The claims then only
+// order it within its message. It holds nothing in the domain, and its nested calls take their own
+// claims, which are not checked against its own. [The tutorial] has examples. Work that continues
 // after its call has returned needs the context that [Detach] returns.
 //
 // # Claims that depend on earlier calls
@@ -77,4 +79,6 @@
 // claims and permits, so that other lanes need not wait for them. They queue again afterwards.
 //
 // A [Gate] keeps calls in the same order when other code starts them, such as an agent framework.
+//
+// [The tutorial]: https://github.com/keywave-go/keywave/blob/main/tool/DECLARING.md#sub-agents
 package exec

@@ -105,7 +105,8 @@ func TestE13CallsOfABody(t *testing.T) {
 		}
 		assert.ErrorIs(t, err, exec.ErrUncovered)
 		assert.EqualError(t, err, "call 1: not run: claim is not covered: "+test.uncovered+
-			" is not among the claims of call 1 of agent, whose body made the call")
+			" is not among the claims of call 1 of agent, whose body made the call: "+
+			"if that body runs a sub-agent, declare it with MakesCalls")
 	}
 }
 

@@ -42,7 +42,9 @@ import (
 // or done has panicked. It first cancels the running bodies and waits for them, unless a
 // [GracePeriod] ends that wait.
 //
-// The options are those of Run.
+// The options are those of Run. [The guide for hosts] adds approvals, questions and sub-agents.
+//
+// [The guide for hosts]: https://github.com/keywave-go/keywave/blob/main/tool/HOSTS.md#with-your-own-tool-type
 func Each[C, R any](
 	ctx context.Context,
 	calls []C,

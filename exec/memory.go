@@ -227,5 +227,6 @@ func uncovered(holder Request, c plan.Call) error {
 	if !lacks || c.Exclusive() {
 		return nil
 	}
-	return fmt.Errorf("%w: %v is not among the claims of %v, whose body made the call", ErrUncovered, claim, holder.By)
+	return fmt.Errorf("%w: %v is not among the claims of %v, whose body made the call: "+
+		"if that body runs a sub-agent, declare it with MakesCalls", ErrUncovered, claim, holder.By)
 }

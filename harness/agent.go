@@ -34,6 +34,9 @@ type Config struct {
 	// These ask again if the tool's description or parameters, the log's directory or the tenant
 	// have changed.
 	// If the Pipeline has a Session, that alone keeps the answers, and no agent restores them.
+	//
+	// An agent that runs inside a tool does not inherit the pipeline of that tool's call. Set this
+	// field for sub-agents too, or no policy sees their calls.
 	Pipeline *tool.Pipeline
 
 	Limit       int // how many bodies of a step run at the same time; 0: DefaultLimit

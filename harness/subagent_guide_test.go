@@ -16,7 +16,7 @@ import (
 
 // This file checks what SERVICES.md says about sub-agents.
 
-type errand struct{ Text string }
+type errand struct{ Customer, Order, Text string }
 
 // askModel stands for the model of a sub-agent.
 func askModel(context.Context, string) []tool.Call { return []tool.Call{refundOf("1")} }
@@ -24,10 +24,11 @@ func askModel(context.Context, string) []tool.Call { return []tool.Call{refundOf
 func delegatingTools(t *testing.T) *tool.Set {
 	tools := refundTools()
 	delegate, err := tool.New(tool.Spec[errand, string]{
-		Name: "delegate",
-		// It holds no claims, because its inner calls take their own. So several can work at once.
+		Name:       "delegate",
 		MakesCalls: true,
-		Classify:   func(errand) (plan.Call, error) { return plan.Free(), nil },
+		Classify: func(in errand) (plan.Call, error) { // errands for different customers can overlap
+			return plan.Writes("orders/"+in.Order, "customers/"+in.Customer), nil
+		},
 		Run: func(ctx context.Context, in errand) (string, error) {
 			calls := askModel(ctx, in.Text)
 			results, err := tool.Run(ctx, tools, calls) // ctx has the domain, tenant and pipeline
@@ -49,7 +50,7 @@ func summarize(results []tool.Result) (text string) {
 func TestASubAgentThatAsksDelaysOnlyItsTenant(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		pipeline, tools, domain := askingPipeline(), delegatingTools(t), exec.NewDomain()
-		calls := []tool.Call{{Name: "delegate", Arguments: `{"Text":"Refund order 1."}`}}
+		calls := []tool.Call{{Name: "delegate", Arguments: `{"Customer":"7","Order":"1","Text":"Refund order 1."}`}}
 		done := make(chan string, 3)
 		request := func(u user) {
 			u.session = new(tool.Session)

@@ -50,9 +50,13 @@ type Call struct {
 	ConcurrencySafe bool    // the call may overlap calls that it does not conflict with
 	Claims          []Claim // the resources that the call uses; ignored unless it is ConcurrencySafe
 
-	// MakesCalls says that the call does nothing but make nested calls, which have claims of their
-	// own. A sub-agent is an example. Planning ignores this field. In a domain of package exec,
-	// such a call holds no claims itself.
+	// MakesCalls says that the call uses no resource itself, because it only makes nested calls, as
+	// a sub-agent does, or only waits for a person. In a domain of package exec, it holds nothing,
+	// and each nested call takes its own claims.
+	//
+	// Planning ignores this field, so Claims still order the call within its message. Claim all that
+	// the nested calls may use, although they are not checked against it. See
+	// https://github.com/keywave-go/keywave/blob/main/tool/DECLARING.md#sub-agents.
 	MakesCalls bool
 }
 

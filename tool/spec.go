@@ -175,10 +175,9 @@ type Spec[In, Out any] struct {
 	// MakesCalls says that the body does nothing but make nested calls, as a program or a sub-agent
 	// does. See [plan.Call.MakesCalls].
 	//
-	// Such a call runs alone in its message, unless Classify says otherwise. If Classify returns
-	// [plan.Free], several sub-agents work side by side. A domain ([exec.In]) then keeps their
-	// conflicting calls apart, although not in the model's order. Without a domain, nothing keeps
-	// those calls apart.
+	// Without Classify, such a call runs alone in its message. To let sub-agents work side by side,
+	// return from Classify what each may read or write. That orders them within their message, but
+	// does not restrict their nested calls. See "Sub-agents" in DECLARING.md, in this directory.
 	MakesCalls bool
 }
 

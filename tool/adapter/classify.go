@@ -92,7 +92,7 @@ func (g *Guard) classifyByRule(ctx context.Context, tool string, arguments json.
 	}
 	widest := g.config.Rules.Widest(tool)
 	if root != nil && !coversRoot(widest, root) {
-		return plan.Call{}, err
+		return plan.Call{MakesCalls: widest.MakesCalls}, err
 	}
 	return widest, err
 }

@@ -42,7 +42,7 @@ func ExampleConfig_service() {
 	guard, err := adapter.New(adapter.Config{
 		Rules: rules.Rules{
 			"edit": rules.WritesPath("file"),
-			"task": {MakesCalls: true}, // runs a sub-agent
+			"task": {MakesCalls: true, Writes: []rules.Use{{Path: "dir"}}}, // runs a sub-agent
 		},
 		RootContext:    rootOf, // like tenantOf, it returns the user's directory
 		RefuseBadCalls: true,

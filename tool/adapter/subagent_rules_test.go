@@ -10,16 +10,24 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool/adapter"
 	"github.com/keywave-go/keywave/tool/rules"
 )
 
 // The README shows these rules.
 var subAgents = rules.Rules{
-	// The usual choice. Each inner call waits for its own claims, in no fixed order with other calls.
-	"task": {MakesCalls: true},
+	// The usual choice. Each keeps its place in its message, and other sessions do not wait for it.
+	"review": {MakesCalls: true, Reads: []rules.Use{{Default: "."}}}, // reads all files
+	"work":   {MakesCalls: true, Writes: []rules.Use{{Path: "dir"}}}, // writes one directory
 
-	// Conflicting calls wait for the whole sub-agent, and its inner calls may use only this directory.
+	// These may write any file, so they run one by one.
+	"task": {MakesCalls: true, Writes: []rules.Use{{Default: "."}}},
+
+	// These always overlap, and give up the order: they can miss an earlier edit of their message.
+	"explore": {MakesCalls: true},
+
+	// Conflicting calls of all sessions wait for it, and its inner calls may use only this directory.
 	// Set exec.StrictNesting, which refuses inner calls without a rule.
 	"refactor": rules.WritesPath("dir"),
 
@@ -30,7 +38,10 @@ var subAgents = rules.Rules{
 func TestTheRulesForSubAgentsDoWhatTheREADMESays(t *testing.T) {
 	const refused = "refused"
 	for name, want := range map[string]struct{ inner, outer []string }{
-		"task":     {inner: []string{"1s", "1s", "1s"}, outer: []string{"0s", "0s"}},
+		"review":   {inner: []string{"1s", "1s", "1s"}, outer: []string{"1s", "1s"}},
+		"work":     {inner: []string{"1s", "1s", "1s"}, outer: []string{"1s", "0s"}},
+		"task":     {inner: []string{"1s", "1s", "1s"}, outer: []string{"1s", "1s"}},
+		"explore":  {inner: []string{"1s", "1s", "1s"}, outer: []string{"0s", "0s"}},
 		"refactor": {inner: []string{"1s", refused, refused}, outer: []string{"1s", "0s"}},
 		"migrate":  {inner: []string{"1s", "1s", "1s"}, outer: []string{"1s", "1s"}},
 	} {
@@ -67,5 +78,23 @@ func TestTheRulesForSubAgentsDoWhatTheREADMESays(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// bucketPaths has keys that package rules does not know.
+type bucketPaths struct{}
+
+func (bucketPaths) Reads(...string) (plan.Call, error)  { return plan.Reads("bucket"), nil }
+func (bucketPaths) Writes(...string) (plan.Call, error) { return plan.Writes("bucket"), nil }
+
+func TestASubAgentThatDoesNotFitItsRuleStillHoldsNothing(t *testing.T) {
+	for _, root := range []rules.Paths{rules.Recorded("/"), bucketPaths{}} {
+		guard, err := adapter.New(adapter.Config{Rules: subAgents, Root: root})
+		require.NoError(t, err)
+		class, err := guard.Classify(adapter.Call{Name: "work"})
+		assert.ErrorContains(t, err, "dir is missing")
+		assert.True(t, class.MakesCalls)
+		read, _ := root.Reads("a")
+		assert.True(t, plan.Conflict(class, read))
 	}
 }

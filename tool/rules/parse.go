@@ -70,8 +70,6 @@ func (r Rule) check() error {
 	switch {
 	case r.Free && r.hasUses():
 		return errors.New("a free call does not read or write")
-	case r.MakesCalls && r.hasUses():
-		return errors.New("a call that only makes calls does not read or write: its inner calls do")
 	case r.Immediate && (r.hasUses() || r.MakesCalls):
 		return errors.New("an immediate call waits for nothing, so it cannot read, write or make calls")
 	}

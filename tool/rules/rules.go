@@ -30,9 +30,12 @@ type Rule struct {
 	// Free says that the calls use nothing that other calls use.
 	Free bool `json:"free,omitempty"`
 
-	// MakesCalls says that the tool only makes other calls, as a sub-agent does. It claims nothing,
-	// so its calls overlap, and each inner call waits for its own claims. An inner call has no
-	// order among the other calls of the outer message.
+	// MakesCalls says that the tool only makes other calls, as a sub-agent does. List what those may
+	// use in Reads and Writes, which order the call within its message: see [plan.Call.MakesCalls].
+	// With neither, the inner calls can run before earlier calls of the outer message.
+	//
+	// Package tool/mcp and the MCP relay cannot see the inner calls of a server. So there, the call
+	// holds what it reads and writes until it returns, like any other.
 	MakesCalls bool `json:"makesCalls,omitempty"`
 
 	// Immediate is for a tool that stops or answers another call. A guard and the MCP relay start
@@ -73,10 +76,11 @@ func (r Rules) Classify(tool string, paths Paths) func(arguments json.RawMessage
 }
 
 // OnlyReads reports whether the calls of a tool only read, whatever their arguments. Calls that use nothing can still have an
-// effect elsewhere, such as a message that is sent.
+// effect elsewhere, such as a message that is sent. So can those with MakesCalls, whose claims do not
+// restrict their inner calls.
 func (r Rules) OnlyReads(tool string) bool {
 	rule, _ := r.Find(tool)
-	return len(rule.Reads) > 0 && len(rule.Writes) == 0
+	return len(rule.Reads) > 0 && len(rule.Writes) == 0 && !rule.MakesCalls
 }
 
 // Find returns the rule for a tool. It reports false if there is none.

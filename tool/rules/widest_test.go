@@ -22,6 +22,10 @@ func TestWidestCoversWhatARuleCanClaim(t *testing.T) {
 		`{"immediate": true}`:  plan.Free(),
 		`{"makesCalls": true}`: {ConcurrencySafe: true, MakesCalls: true},
 
+		`{"makesCalls": true, "writes": [{"path": "a"}]}`: {
+			ConcurrencySafe: true, MakesCalls: true, Claims: plan.WritesTree("file").Claims,
+		},
+
 		`{"reads": [{"key": "task", "of": "a"}]}`:                 plan.ReadsTree("task"),
 		`{"writes": [{"path": "a"}, {"path": "b"}]}`:              plan.WritesTree("file"),
 		`{"writes": [{"patch": "patch"}], "readsIf": {"a": "x"}}`: plan.WritesTree("file"),
@@ -45,9 +49,9 @@ func TestWidestCoversWhatARuleCanClaim(t *testing.T) {
 
 func TestRulesWithoutClaimsRefuseUses(t *testing.T) {
 	for rule, want := range map[string]string{
-		`{"makesCalls": true, "writes": [{"key": "a"}]}`: "only makes calls",
-		`{"immediate": true, "reads": [{"key": "a"}]}`:   "waits for nothing",
-		`{"immediate": true, "makesCalls": true}`:        "waits for nothing",
+		`{"makesCalls": true, "free": true, "writes": [{"key": "a"}]}`: "a free call",
+		`{"immediate": true, "reads": [{"key": "a"}]}`:                 "waits for nothing",
+		`{"immediate": true, "makesCalls": true}`:                      "waits for nothing",
 	} {
 		_, err := rules.Parse([]byte(`{"tool": ` + rule + `}`))
 		assert.ErrorContains(t, err, want)

@@ -57,6 +57,7 @@ func (f *slowFile) Edit(_ context.Context, r *filesystem.EditRequest) error {
 
 func TestDeepAgent(t *testing.T) {
 	edit := rules.WritesPath("file_path")
+	anywhere := rules.Rule{MakesCalls: true, Writes: []rules.Use{{Default: "."}}}
 	for name, tt := range map[string]struct {
 		rules rules.Rules
 		takes time.Duration
@@ -64,6 +65,7 @@ func TestDeepAgent(t *testing.T) {
 	}{
 		"control without a guard": {nil, 31 * time.Second, 1},
 		"task is undeclared":      {rules.Rules{"edit_file": edit}, 124 * time.Second, 4},
+		"task may write any file": {rules.Rules{"edit_file": edit, "task": anywhere}, 124 * time.Second, 4},
 		"task makes calls":        {rules.Rules{"edit_file": edit, "task": {MakesCalls: true}}, 34 * time.Second, 4},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -18,7 +18,8 @@
 // The adapter knows the schemas of the tools in the ToolsNodeConfig. It cannot recognize invalid
 // arguments for a tool that middleware adds, so such a call waits with the widest claims of its rule.
 //
-// For the deep agent, install the guard in its ToolsConfig, and declare "task" with MakesCalls.
+// For the deep agent, install the guard in its ToolsConfig, and declare "task" with MakesCalls and
+// with what its sub-agents may use. See "Sub-agents" in the README of package adapter.
 //
 // When a tool interrupts, later calls that conflict with it interrupt too, with [Held] as their
 // info. They need no answer. After the resume they run in order, and their tools see a first call.

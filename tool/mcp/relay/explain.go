@@ -71,7 +71,8 @@ func describe(rule rules.Rule) string {
 	if rule.Immediate {
 		return "waits for nothing"
 	}
-	if rule.Free || rule.MakesCalls {
+	hasUses := len(rule.Reads)+len(rule.Writes) > 0
+	if rule.Free || rule.MakesCalls && !hasUses {
 		return "uses nothing that others use"
 	}
 	var parts, conditions []string

@@ -57,3 +57,9 @@ func TestExplainEndsAListThatDoesNot(t *testing.T) {
 		close(server.heard)
 	})
 }
+
+func TestExplainShowsTheClaimsOfASubAgent(t *testing.T) {
+	declared := parseRules(t, `{"task": {"makesCalls": true}, "work": {"makesCalls": true, "writes": [{"path": "dir"}]}}`)
+	assert.Equal(t, "uses nothing that others use", describe(declared["task"]))
+	assert.Equal(t, "writes <dir>", describe(declared["work"]))
+}

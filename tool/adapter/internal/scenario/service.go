@@ -19,7 +19,7 @@ import (
 )
 
 // ServiceTools are the names of the tools that a [Session] must offer. They all take [Args].
-var ServiceTools = []string{"read", "edit", "search", "shell", "typed", "refund", "agent", "editor", "stop"}
+var ServiceTools = []string{"read", "edit", "search", "shell", "typed", "refund", "agent", "worker", "editor", "stop"}
 
 // A Body is the function behind all tools of a session.
 type Body func(ctx context.Context, tool string, in Args) (string, error)
@@ -59,7 +59,8 @@ func (s *service) config() adapter.Config {
 			"edit":   rules.WritesPath("file"),
 			"search": {Free: true},
 			"agent":  {MakesCalls: true},
-			"editor": rules.WritesPath("file"), // a sub-agent with claims
+			"worker": {MakesCalls: true, Writes: []rules.Use{{Path: "file"}}},
+			"editor": rules.WritesPath("file"), // a sub-agent that holds its claims
 			"stop":   {Immediate: true},
 		},
 		RootContext: func(ctx context.Context) (rules.Paths, error) {

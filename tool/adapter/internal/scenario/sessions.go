@@ -36,6 +36,7 @@ func TestSessions(t *testing.T, session Session) {
 		{"CheckClaims", claimsAreChecked},
 		{"immediate", immediateWaitsForNothing},
 		{"sub-agents", subAgentsOverlap},
+		{"sub-agents that declare what they use", subAgentsKeepTheirPlaces},
 		{"limit on sub-agents", limitBoundsSubAgents},
 		{"strict nesting", subAgentStaysWithinItsClaims},
 		{"detached sub-agent", subAgentOutlivesItsCall},
@@ -179,6 +180,30 @@ func subAgentsOverlap(s *service) {
 	agents := s.start(s.as("A"), fourSubAgents(s)...)
 	s.expect(s.send(s.as("A"), call("read", "a", 0)), "did read", 0)
 	s.expect(<-agents, "did edit", 34*time.Second)
+}
+
+// The workers take far longer than the patience of a gate, which must not end the wait for them.
+func subAgentsKeepTheirPlaces(s *service) {
+	start := time.Now()
+	s.bodies["read"] = func(_ context.Context, in Args) string {
+		return fmt.Sprintf("read %s at %v", in.File, time.Since(start))
+	}
+	s.bodies["worker"] = func(ctx context.Context, in Args) string {
+		return s.send(ctx, call("read", in.File+"/inner", 0)).text
+	}
+	message := s.start(s.as("A"),
+		call("edit", "src/a", time.Second),
+		call("edit", "src/a", 2*time.Second),
+		call("worker", "src", 5*time.Minute),
+		call("worker", "docs", 4*time.Minute),
+		call("read", "src/a", 0))
+	time.Sleep(time.Minute)
+	s.expect(s.send(s.as("A"), call("edit", "src/a", 0)), "did edit", 0)
+
+	got := <-message
+	for _, want := range []string{"docs/inner at 4m0s", "src/inner at 5m3s", "src/a at 5m3s"} {
+		s.expect(got, want, 5*time.Minute+3*time.Second)
+	}
 }
 
 func limitBoundsSubAgents(s *service) {

@@ -178,7 +178,9 @@ func (t Tool) Classify(arguments []byte) Class {
 // same key, and those conflict anyway.
 func (t Tool) withServerClaim(declared plan.Call, arguments []byte) Class {
 	writes := Writes(declared)
-	class := Class{Call: plan.Free(), Declared: true, OnlyReads: len(declared.Claims) > 0 && !writes}
+	onlyReads := len(declared.Claims) > 0 && !writes && !declared.MakesCalls
+	class := Class{Call: plan.Free(), Declared: true, OnlyReads: onlyReads}
+	// MakesCalls is dropped, because no inner call of the server comes here to take the claims.
 	class.Call.Claims = declared.Claims
 	if t.server.Key == "" {
 		return class

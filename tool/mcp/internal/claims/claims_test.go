@@ -199,3 +199,17 @@ func TestCloseClosesTheDirectories(t *testing.T) {
 	_, err := root.Stat(".")
 	assert.ErrorIs(t, err, os.ErrClosed)
 }
+
+func TestASubAgentOfAServerHoldsItsClaims(t *testing.T) {
+	declared := parseRules(t, `{"review": {"makesCalls": true, "reads": [{"path": "path"}]}}`)
+	for _, onlyDeclared := range []bool{false, true} {
+		server := open(t, Config{Command: fileServer(t.TempDir()), Rules: declared, OnlyDeclared: onlyDeclared})
+		review := server.Tool("review", true)
+		class := review.Classify([]byte(`{"path":"src"}`))
+		assert.False(t, class.Call.MakesCalls)
+		assert.False(t, review.Classify([]byte(`{}`)).Call.MakesCalls)
+		assert.True(t, plan.Conflict(class.Call, classOf(server, "edit_file", "src/a")))
+		assert.False(t, plan.Conflict(class.Call, classOf(server, "edit_file", "b")))
+		assert.False(t, review.OnlyReads || class.OnlyReads, "it would need no approval")
+	}
+}
