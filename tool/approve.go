@@ -235,7 +235,7 @@ func (j *job) askFirst() error {
 		defer cancel()
 		ctx = limited
 	}
-	question, _ := j.decide(ctx) // a refusal is decided again when the call starts
+	question, _ := j.decide(ctx, &j.lane.obstacles) // a refusal is decided again when the call starts
 	if question == nil {
 		return nil
 	}

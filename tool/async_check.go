@@ -3,10 +3,8 @@ package tool
 import (
 	"errors"
 	"fmt"
-	"reflect"
 
 	"github.com/keywave-go/keywave/exec"
-	"github.com/keywave-go/keywave/plan"
 )
 
 var errExternalInAsync = errors.New("an external tool cannot be async: give it a Run that waits for the result")
@@ -28,17 +26,13 @@ func checkAsync(l *Lane) error {
 	return nil
 }
 
-// checkAsyncOptions reads unexported fields of the lane. Options are opaque, and package exec shares
-// no internal package with this one, so the alternative is an exported method that no user needs.
-// Both packages are in one module, and a test notices if the fields change.
 func checkAsyncOptions(l *exec.Lane) error {
-	fields := reflect.ValueOf(l).Elem()
-	isKeyed := fields.FieldByName("admission").Elem().Type() == reflect.TypeOf(plan.NewKeyed())
-	isSerial := fields.FieldByName("limit").Int() == 1 // whatever the admission
+	limit, isKeyed, flushes := l.Settings()
+	isSerial := limit == 1 // whatever the admission
 	switch {
 	case !isKeyed && !isSerial:
 		return fmt.Errorf("%w: async calls need the admission plan.NewKeyed: remove exec.Admit", exec.ErrOption)
-	case !fields.FieldByName("flush").IsNil():
+	case flushes:
 		return fmt.Errorf("%w: an async result would come before exec.Flush: save it in Observe", exec.ErrOption)
 	}
 	return nil

@@ -69,8 +69,7 @@ func (j *asyncJob) Prepare(ctx context.Context) (exec.Decision, error) {
 	if j.isExternal() { // the tool was added after OpenAsync
 		j.refuse(NotRun, errExternalInAsync)
 	}
-	j.lane.failures, j.lane.paused = j.unreadSetbacks()
-	return j.job.Prepare(j.withTiming(ctx))
+	return j.prepare(j.withTiming(ctx), j.unreadObstacles())
 }
 
 // Approve implements [exec.Job].
@@ -88,21 +87,21 @@ func (j *asyncJob) withTiming(ctx context.Context) context.Context {
 // Settled implements [exec.Job]. It also does the work of Commit. The lane admits no conflicting
 // call before Settled has returned, so a review still comes before every call that it can affect.
 func (j *asyncJob) Settled(ctx context.Context, o exec.Outcome) error {
-	l, a := j.lane, j.async
-	l.failures, l.paused = nil, nil // so that they hold only what this job adds
-	if err := j.job.Settled(ctx, o); err != nil {
+	var added obstacles
+	if err := j.settle(ctx, o, &added); err != nil {
 		return err
 	}
 	if err := j.job.Commit(ctx); err != nil {
 		return err
 	}
 
+	a := j.async
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.finish(j, j.ending.result)
-	if len(l.failures)+len(l.paused) > 0 {
+	if len(added.failures)+len(added.paused) > 0 {
 		a.forgetReadSetbacks()
-		a.setbacks = append(a.setbacks, j.setback())
+		a.setbacks = append(a.setbacks, j.setback(added))
 	}
 	return nil
 }
@@ -113,15 +112,14 @@ func (j *asyncJob) Commit(context.Context) error { return nil }
 // A setback is a result that keeps dependent calls from running, unless the model has made them
 // after it has read that result.
 type setback struct {
-	of       *asynccall.Call
-	failures []failure // see [Lane.failures]
-	paused   []failure // see [Lane.paused]
+	of *asynccall.Call
+	obstacles
 }
 
-// setback returns what the job has added to the lane's lists. It names calls by their IDs, because
+// setback returns the obstacles that the job has added. It names calls by their IDs, because
 // a number would not tell the model which message is meant.
-func (j *asyncJob) setback() setback {
-	s := setback{j.timing, j.lane.failures, j.lane.paused}
+func (j *asyncJob) setback(added obstacles) setback {
+	s := setback{j.timing, added}
 	self := cause{index: j.index, name: clip.Shorten(j.name, 100), id: j.written.ID}
 	for i := range s.failures {
 		// A skipped call names itself too, because the model may have mended the first failure.
@@ -135,17 +133,18 @@ func (j *asyncJob) setback() setback {
 	return s
 }
 
-// unreadSetbacks returns what had gone wrong without the model's knowledge when it made the call,
+// unreadObstacles returns what had gone wrong without the model's knowledge when it made the call,
 // or has gone wrong since.
-func (j *asyncJob) unreadSetbacks() (failures, paused []failure) {
+func (j *asyncJob) unreadObstacles() *obstacles {
+	unread := new(obstacles)
 	for _, s := range j.async.setbacks {
 		if s.of.UnreadBy(j.timing) {
-			failures = append(failures, s.failures...)
-			paused = append(paused, s.paused...)
+			unread.failures = append(unread.failures, s.failures...)
+			unread.paused = append(unread.paused, s.paused...)
 		}
 	}
-	slices.SortFunc(failures, func(a, b failure) int { return a.index - b.index })
-	return failures, paused
+	slices.SortFunc(unread.failures, func(a, b failure) int { return a.index - b.index })
+	return unread
 }
 
 // forgetReadSetbacks drops those that no call can depend on any more. It is called with the lock

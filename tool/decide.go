@@ -28,6 +28,11 @@ type decision struct {
 
 // Prepare implements [exec.Job].
 func (j *job) Prepare(ctx context.Context) (exec.Decision, error) {
+	return j.prepare(ctx, &j.lane.obstacles)
+}
+
+// prepare decides whether the call may run, in view of the known obstacles.
+func (j *job) prepare(ctx context.Context, known *obstacles) (exec.Decision, error) {
 	p, waited := j.lane.pipeline, j.decision.prepared
 	j.decision.prepared = true
 	if p.AskWhen == AskFirst {
@@ -35,7 +40,7 @@ func (j *job) Prepare(ctx context.Context) (exec.Decision, error) {
 			return exec.Refuse, err
 		}
 	}
-	ask, refusal := j.decide(ctx)
+	ask, refusal := j.decide(ctx, known)
 	switch {
 	case refusal != nil:
 		j.refuseWith(*refusal)
@@ -71,14 +76,14 @@ func (j *job) proceed(ctx context.Context) (exec.Decision, error) {
 }
 
 // decide returns a question if a person must allow the call, or a result if the call must not run.
-func (j *job) decide(ctx context.Context) (ask *Question, refusal *Result) {
+func (j *job) decide(ctx context.Context, known *obstacles) (ask *Question, refusal *Result) {
 	if refusal := j.decision.refusal.Load(); refusal != nil {
 		return nil, refusal
 	}
 	if j.handOver.isOut() {
 		return nil, j.refusalWhileOut()
 	}
-	j.decision.behindPause = j.followsPause()
+	j.decision.behindPause = j.followsPause(known)
 	if j.decision.behindPause != nil {
 		return j.deny(NotRun, j.blamePause())
 	}
@@ -93,7 +98,7 @@ func (j *job) decide(ctx context.Context) (ask *Question, refusal *Result) {
 	if j.call.invalid() { // its tool can be missing only for now
 		return j.fail(j.call.refusal(j.lane.tools))
 	}
-	j.decision.behindFailure = j.dependsOn()
+	j.decision.behindFailure = j.dependsOn(known)
 	if j.decision.behindFailure != nil {
 		return j.deny(NotRun, j.blame())
 	}

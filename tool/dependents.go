@@ -8,6 +8,12 @@ import (
 	"github.com/keywave-go/keywave/tool/internal/clip"
 )
 
+// obstacles are the settled calls that keep later, conflicting calls from running.
+type obstacles struct {
+	failures []failure // in the order of the calls
+	paused   []failure // see openQuestions
+}
+
 // A failure is a change that did not happen. See [Pipeline.SkipDependents].
 type failure struct {
 	index int
@@ -38,33 +44,31 @@ func mayWrite(c plan.Call) bool {
 // noteFailure is called when the call has settled. Its commit would be too late: that also waits
 // for unrelated calls, so a dependent call would see it or not by their timing.
 // It returns nil unless the call is a failed change.
-func (j *job) noteFailure() *failure {
-	l := j.lane
+func (j *job) noteFailure(in *obstacles) *failure {
 	failed := j.ending.result.IsError || j.execution.failed.Load()
-	if !l.pipeline.SkipDependents || !failed || !j.changes() {
+	if !j.lane.pipeline.SkipDependents || !failed || !j.changes() {
 		return nil
 	}
 	f := failure{j.index, j.call.Class, cause{index: j.index, name: clip.Shorten(j.name, 100)}}
 	if j.decision.behindFailure != nil {
 		f.cause = *j.decision.behindFailure
 	}
-	l.failures = slices.Insert(l.failures, l.failuresBefore(j.index), f)
+	in.failures = slices.Insert(in.failures, in.failuresBefore(j.index), f)
 	return &f
 }
 
-func (l *Lane) failuresBefore(index int) int {
-	n, _ := slices.BinarySearchFunc(l.failures, index, func(f failure, i int) int { return f.index - i })
+func (o *obstacles) failuresBefore(index int) int {
+	n, _ := slices.BinarySearchFunc(o.failures, index, func(f failure, i int) int { return f.index - i })
 	return n
 }
 
 // dependsOn returns the failed call that keeps this one from running, or nil. A call is prepared
 // when all earlier calls that it conflicts with have settled, so their failures are known.
-func (j *job) dependsOn() *cause {
-	l := j.lane
-	if len(l.failures) == 0 || !j.changes() {
+func (j *job) dependsOn(known *obstacles) *cause {
+	if len(known.failures) == 0 || !j.changes() {
 		return nil
 	}
-	for _, f := range l.failures[l.failuresBefore(j.message.seen):l.failuresBefore(j.index)] {
+	for _, f := range known.failures[known.failuresBefore(j.message.seen):known.failuresBefore(j.index)] {
 		if plan.Conflict(f.class, j.call.Class) {
 			return new(f.cause)
 		}

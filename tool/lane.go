@@ -125,13 +125,13 @@ type Lane struct {
 	parent   *job // whose body makes the calls, or nil
 	lane     *exec.Lane
 	starts   starts.Order
-	asking   stopwatch      // runs while a call waits for a person
-	sequence *sequence      // of the questions; nil: their order does not matter
-	failures []failure      // in the order of the calls; only the goroutine that drives the lane uses them
-	pending  []pendingClaim // only that goroutine uses them
-	paused   []failure      // see openQuestions; only that goroutine uses them
+	asking   stopwatch // runs while a call waits for a person
+	sequence *sequence // of the questions; nil: their order does not matter
 
-	outsideWork []plan.Call // see [job.noteOutsideWork]; only that goroutine uses it
+	// Only the goroutine that drives the lane uses these.
+	obstacles   obstacles // an [Async] keeps its own instead
+	pending     []pendingClaim
+	outsideWork []plan.Call // see [job.noteOutsideWork]
 
 	judging chan struct{}         // is full while the policy is called
 	misfit  atomic.Pointer[error] // the first answer of Approve that was of the wrong kind

@@ -68,12 +68,12 @@ func (j *job) keepsQuestionOpen() bool {
 
 // restore tells the lane what a finished call means for later ones.
 func (j *job) restore(p precedent) {
-	l := j.lane
+	l, known := j.lane, &j.lane.obstacles
 	if f := p.Failure; f != nil {
-		l.failures = append(l.failures, failure{p.Call, f.Class, cause{index: f.Cause, name: f.CauseTool}})
+		known.failures = append(known.failures, failure{p.Call, f.Class, cause{index: f.Cause, name: f.CauseTool}})
 	}
 	if f := p.Pause; f != nil {
-		l.paused = append(l.paused, failure{p.Call, f.Class, cause{index: f.Cause, name: f.CauseTool}})
+		known.paused = append(known.paused, failure{p.Call, f.Class, cause{index: f.Cause, name: f.CauseTool}})
 	}
 	for _, a := range p.Answers {
 		j.turn.record(scope{lookupTool(l.tools, a.Tool), a.Scope}, Answer{Allow: a.Allow, Session: true})

@@ -24,6 +24,11 @@ type ending struct {
 
 // Settled implements [exec.Job].
 func (j *job) Settled(ctx context.Context, o exec.Outcome) error {
+	return j.settle(ctx, o, &j.lane.obstacles)
+}
+
+// settle gives the call its result. If that makes it an obstacle, settle adds it to the known ones.
+func (j *job) settle(ctx context.Context, o exec.Outcome, known *obstacles) error {
 	j.execution.placeInStarts.Done() // if it was cancelled before Run
 	j.handOver.prevent()
 	if r := j.handOver.result.Load(); r != nil { // the work is done, although the lane has not run the call
@@ -47,8 +52,8 @@ func (j *job) Settled(ctx context.Context, o exec.Outcome) error {
 	} else {
 		j.resumption.closeQuestion()
 		j.noteOutsideWork()
-		failed := j.noteFailure()
-		paused := j.notePause()
+		failed := j.noteFailure(known)
+		paused := j.notePause(known)
 		j.notePrecedent(failed, paused)
 	}
 	j.tellOuterCalls()

@@ -49,7 +49,7 @@ func (j *job) tellOuterCalls() {
 
 // notePause records a settled call whose sub-agent is paused, or that was skipped because of one.
 // It returns nil for any other call.
-func (j *job) notePause() *failure {
+func (j *job) notePause(in *obstacles) *failure {
 	paused := j.decision.behindPause
 	if !j.innerQuestions.empty() {
 		paused = &cause{index: j.index, name: j.name}
@@ -58,18 +58,18 @@ func (j *job) notePause() *failure {
 		return nil
 	}
 	f := failure{j.index, j.orderingClass(), *paused}
-	j.lane.paused = append(j.lane.paused, f)
+	in.paused = append(in.paused, f)
 	return &f
 }
 
 // followsPause returns the call whose paused sub-agent this one must follow, or nil. A call is
 // prepared when all earlier calls that it conflicts with have settled, so these are known.
-func (j *job) followsPause() *cause {
+func (j *job) followsPause(known *obstacles) *cause {
 	since := j.message.seen // the model has read earlier results, and has decided to go on
 	if j.lane.parent != nil {
 		since = 0 // a program was written before any result
 	}
-	for _, p := range j.lane.paused {
+	for _, p := range known.paused {
 		if since <= p.index && p.index < j.index && plan.Conflict(p.class, j.orderingClass()) {
 			return new(p.cause)
 		}
