@@ -150,6 +150,9 @@ func (w *workspace) find(at *place, path string, access plan.Access) (plan.Call,
 			return c, nil
 		}
 	}
+	if at.err != nil && w.staysOutside(*at) {
+		return plan.Free(), nil // the body only returns at.err, so it need not run alone
+	}
 	return plan.Call{ConcurrencySafe: true, Claims: at.Claims(access)}, at.err
 }
 

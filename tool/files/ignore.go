@@ -17,7 +17,7 @@ const ignoreFile = ".gitignore"
 // searches classifies a call that searches a path. It also reads the ignore files in the directories above.
 func (w *workspace) searches(at *place, path string, ignored bool) (plan.Call, error) {
 	c, err := w.find(at, orRoot(path), plan.Read)
-	if err != nil || ignored {
+	if at.err != nil || ignored {
 		return c, err
 	}
 	root, err := w.root.Follow(".")

@@ -89,11 +89,10 @@ func alternatives(pattern string) float64 {
 // selects classifies a search for what a selection selects below a path.
 func (w *workspace) selects(at *place, dir string, s *selection, ignored bool) (plan.Call, error) {
 	c, err := w.searches(at, dir, ignored)
-	if err != nil && strings.ContainsAny(dir, "*?") { // Windows refuses such a name
-		at.err = hintAtGlob(err)
-		return c, at.err
+	if at.err != nil && strings.ContainsAny(dir, "*?") { // Windows refuses such a name
+		at.err = hintAtGlob(at.err)
 	}
-	if err != nil || s.dir == "" {
+	if err != nil || at.err != nil || s.dir == "" {
 		return c, err
 	}
 	start := s.dir
