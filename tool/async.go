@@ -26,9 +26,9 @@ import (
 //
 // An exclusive call waits for all earlier calls, and all later calls wait for it. A call is also
 // exclusive if its tool declares nothing, if its classification fails, or if a claim has an empty
-// key. Even if such a call times out, the later calls wait until those before it have ended. So
-// declare every tool, and answer a tool with which the model waits for its calls yourself, instead
-// of passing it to Start.
+// key. Even if such a call times out or is cancelled, the later calls wait until those before it
+// have ended. So declare every tool. If the model has tools with which it waits for its calls or
+// cancels them, answer those yourself instead of passing them to Start.
 //
 // A call with invalid arguments or an unknown tool holds up nobody, and waits only for earlier
 // exclusive calls. So a call that adds tools for later calls must be exclusive.
@@ -37,7 +37,8 @@ import (
 //
 // While a look-up, the Policy, the Review or Observe runs, no other call starts or gets its result,
 // so keep those quick. Approve may take long, but the questions of a session are still asked one at
-// a time.
+// a time. A look-up can run while an earlier call does, even an exclusive one, so the data that it
+// reads must be safe for concurrent use.
 //
 // # Differences from Run
 //
@@ -197,6 +198,27 @@ func (a *Async) mustWait(calls []Call) bool {
 		j := a.open[c.ID]
 		return j != nil && !j.timing.HasResult()
 	})
+}
+
+// Cancel cancels the open call with this ID, and does not wait. If the call is queued or waits for
+// an approval, it never starts, and its result is [NotRun]. If it is running, its context is
+// cancelled, and its result says that it may have had an effect. Wait returns that result like any
+// other. The model reads the cause in it, which is [context.Canceled] if you pass nil. Cancel does
+// nothing if the ID is unknown, or if the call has ended.
+//
+// With [Pipeline.SkipDependents], a cancelled change counts as failed. Otherwise the calls that were
+// waiting for it can now start. So to cancel several calls, begin with the one that was added last.
+//
+// If the body outlasts the [exec.GracePeriod], it is abandoned, and no other call of this Async
+// starts any more: see [Async.Start].
+func (a *Async) Cancel(id string, cause error) {
+	// Start holds the lock until the lane has its jobs, so the lane knows any job that is found here.
+	a.mu.Lock()
+	j := a.open[id]
+	a.mu.Unlock()
+	if j != nil {
+		a.lane.Cancel(j.index, cause)
+	}
 }
 
 // Len returns the number of open calls: those whose results have not been returned yet.

@@ -98,6 +98,7 @@ func (r *registers) equalsSerialRun(t *testing.T, messages [][]tool.Call, result
 }
 
 func TestT18RandomConversationsEqualASerialRun(t *testing.T) {
+	codes := map[tool.Code]int{} // in conversations that were not cancelled as a whole
 	for seed := range uint64(300) {
 		synctest.Test(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
@@ -112,16 +113,27 @@ func TestT18RandomConversationsEqualASerialRun(t *testing.T) {
 			running, err := p.OpenAsync(ctx, state.tools(t), exec.Limit(1+random.IntN(8)), exec.In(exec.NewDomain()))
 			require.NoError(t, err)
 
-			results := map[string]tool.Result{}
+			results, withdrawn := map[string]tool.Result{}, map[string]bool{}
 			keep := func(finished []tool.Finished) {
 				for _, f := range finished {
 					require.NotContains(t, results, f.Call.ID)
-					require.True(t, cancels || f.Result.Code != tool.NotRun)
+					wasStopped := f.Result.Code == tool.NotRun || f.Result.Code == tool.Cancelled
+					require.True(t, cancels || withdrawn[f.Call.ID] || !wasStopped)
+					if !cancels {
+						codes[f.Result.Code]++
+					}
 					results[f.Call.ID] = f.Result
 				}
 			}
 			for _, calls := range messages {
 				require.NoError(t, running.Start(calls))
+				for range random.IntN(1 + int(seed%3)) { // the call can be open, finished or not yet made
+					all := slices.Concat(messages...)
+					id := all[random.IntN(len(all))].ID
+					withdrawn[id] = true
+					delay := time.Duration(random.IntN(3)*random.IntN(60)) * time.Second
+					defer time.AfterFunc(delay, func() { running.Cancel(id, nil) }).Stop()
+				}
 				patience, stop := context.WithTimeout(t.Context(), time.Duration(random.IntN(20))*time.Second)
 				keep(running.Wait(patience, calls...))
 				stop()
@@ -132,6 +144,8 @@ func TestT18RandomConversationsEqualASerialRun(t *testing.T) {
 			assert.True(t, state.equalsSerialRun(t, messages, results), "seed %d", seed)
 		})
 	}
+	assert.Greater(t, codes[tool.NotRun], 20)
+	assert.Greater(t, codes[tool.Cancelled], 20)
 }
 
 // This is the control: the test above can tell a wrong order.
