@@ -30,6 +30,7 @@ func converseClaudeAsync(ctx context.Context, client anthropic.Client, chat asyn
 		request.Messages = append(request.Messages, claudeNews(unsent)...)
 		err = cmp.Or(err, closeErr)
 	}()
+	chat.catchUp(&unsent)
 	for ctx.Err() == nil {
 		next := *request
 		next.Messages = slices.Concat(request.Messages, claudeNews(unsent))
@@ -42,24 +43,30 @@ func converseClaudeAsync(ctx context.Context, client anthropic.Client, chat asyn
 			return err
 		}
 		request.Messages = append(next.Messages, claudeReply(message)...)
-		chat.show(claudeText(message))
+		for _, text := range claudeTexts(message) {
+			chat.show(text)
+		}
 		if message.StopReason == anthropic.StopReasonPauseTurn {
 			unsent = news{}
-			continue // Anthropic continues when it gets the message back
+			continue // Anthropic continues when it gets the message back, with nothing after it
 		}
 		unsent, err = chat.start(ctx, running, calls)
 		if err != nil {
 			return err
 		}
+		awaited := slices.Concat(unsent.calls, unsent.cancelled)
 		switch {
 		case len(unsent.waits) > 0:
 			chat.await(ctx, running, &unsent, waitLimit(unsent.waits[0]))
-		case len(unsent.calls) > 0:
-			chat.await(ctx, running, &unsent, patience, unsent.calls...)
-		case len(unsent.finished) > 0: // it has called an unknown tool, and reads so at once
-		case running.Len() > 0: // the model has stopped, but its work is not done
+		case len(awaited) > 0:
+			chat.await(ctx, running, &unsent, patience, awaited...)
+		case len(unsent.finished) > 0: // the loop has answered a call, which the model reads at once
+		case len(running.calls) > 0: // the model has stopped, but its work is not done
 			chat.await(ctx, running, &unsent, 0)
-		default:
+		}
+		chat.catchUp(&unsent)
+		isDone := len(calls) == 0 && len(running.calls) == 0 && len(unsent.finished) == 0
+		if isDone && len(unsent.said) == 0 {
 			return nil
 		}
 	}
@@ -73,7 +80,8 @@ func claudeAsyncRequest(tools tool.Tools, model, question string) (anthropic.Mes
 		Model: model, MaxTokens: 8192,
 		Messages: []anthropic.MessageParam{anthropic.NewUserMessage(anthropic.NewTextBlock(question))},
 	}
-	for _, t := range tools.List() {
+	cancel := &tool.Tool{Name: cancelName, Description: cancelDescription, Parameters: []byte(cancelSchema)}
+	for _, t := range slices.Concat(tools.List(), []*tool.Tool{cancel}) {
 		param := anthropic.ToolParam{Name: t.Name, Description: anthropic.String(t.Description)}
 		if err := json.Unmarshal(t.Parameters, &param.InputSchema); err != nil {
 			return request, err
@@ -89,7 +97,8 @@ func claudeAsyncRequest(tools tool.Tools, model, question string) (anthropic.Mes
 func claudeNews(n news) []anthropic.MessageParam {
 	var content []anthropic.ContentBlockParamUnion
 	for _, c := range n.stillRunning() { // every call needs a first result in the next message
-		block := anthropic.NewToolResultBlock(c.ID, "The call is running, or waits for an earlier one.", false)
+		text := "The call is running, or waits for an earlier one. ID " + c.ID
+		block := anthropic.NewToolResultBlock(c.ID, text, false)
 		block.OfToolResult.Status = anthropic.ToolResultBlockParamStatusRunning
 		content = append(content, block)
 	}
@@ -104,8 +113,8 @@ func claudeNews(n news) []anthropic.MessageParam {
 		}
 		content = append(content, block)
 	}
-	if n.said != "" {
-		content = append(content, anthropic.NewTextBlock(n.said))
+	for _, text := range n.said {
+		content = append(content, anthropic.NewTextBlock(text))
 	}
 	if len(content) == 0 {
 		return nil
@@ -138,9 +147,16 @@ func claudeReply(message *anthropic.Message) []anthropic.MessageParam {
 	return []anthropic.MessageParam{anthropic.NewAssistantMessage(content...)}
 }
 
-func claudeText(message *anthropic.Message) (text string) {
+// claudeTexts returns what the model says before, between and after its calls. Adjacent blocks
+// are one text, because a citation divides a sentence into several.
+func claudeTexts(message *anthropic.Message) []string {
+	texts := []string{""}
 	for _, block := range message.Content {
-		text += block.Text
+		if block.Type == "text" {
+			texts[len(texts)-1] += block.Text
+		} else {
+			texts = append(texts, "")
+		}
 	}
-	return text
+	return slices.DeleteFunc(texts, func(text string) bool { return text == "" })
 }

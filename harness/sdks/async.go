@@ -1,9 +1,10 @@
 package sdks
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -20,7 +21,11 @@ type asyncChat struct {
 	tools tool.Tools
 	slow  []string // the names of the tools that can take minutes; at least one
 
-	said <-chan string     // what the user writes while calls run; can be nil
+	// pipeline has the policy, and should have SkipDependents. If it is nil, a loop that runs inside a
+	// tool keeps the pipeline of that tool's call.
+	pipeline *tool.Pipeline
+
+	said <-chan string     // what the user writes during the turn; can be nil
 	show func(text string) // gets the text of each message of the model
 }
 
@@ -28,39 +33,53 @@ type asyncChat struct {
 const maxWait = 10 * time.Minute
 
 // open returns the Async for one turn.
-func (c asyncChat) open(ctx context.Context) (*tool.Async, error) {
-	if c.tools.Lookup("wait") != nil {
-		return nil, errors.New(`the loop answers the tool "wait" itself: give your tool another name`)
+func (c asyncChat) open(ctx context.Context) (*openCalls, error) {
+	for _, name := range []string{"wait", cancelName} {
+		if c.tools.Lookup(name) != nil {
+			return nil, fmt.Errorf("the loop answers the tool %q itself: give your tool another name", name)
+		}
 	}
-	// As in runCalls, the pipeline is empty, so that a sub-agent keeps the policy of its caller.
-	return new(tool.Pipeline).OpenAsync(ctx, c.tools,
+	pipeline := cmp.Or(c.pipeline, new(tool.Pipeline))
+	async, err := pipeline.OpenAsync(ctx, c.tools,
 		exec.Limit(16),
 		exec.Group(semaphore.NewWeighted(8), c.slow...), // so slow calls cannot fill the limit
 		exec.GracePeriod(5*time.Second),
 	)
+	if err != nil {
+		return nil, err
+	}
+	return &openCalls{async: async}, nil
 }
 
 // news is what the model has not been sent yet.
 type news struct {
-	calls    []tool.Call // those of its last message that were passed to the Async
-	waits    []tool.Call // its calls of the wait tool
-	finished []tool.Finished
-	said     string
+	calls     []tool.Call // those of its last message that were passed to the Async
+	cancelled []tool.Call // the earlier calls that this message has cancelled
+	waits     []tool.Call // its calls of the wait tool
+	overdue   []tool.Call // the calls that were open when a wait ran out
+	finished  []tool.Finished
+	said      []string
 }
 
 // start starts the calls of a message, and returns the news so far.
-func (c asyncChat) start(ctx context.Context, running *tool.Async, calls []tool.Call) (n news, err error) {
+func (c asyncChat) start(ctx context.Context, running *openCalls, calls []tool.Call) (n news, err error) {
+	var unwanted []string
 	for _, call := range calls {
 		switch {
 		case call.Name == "wait": // the Async would know no such tool
 			n.waits = append(n.waits, call)
+		case call.Name == cancelName: // in the Async, it could queue after the call that it should stop
+			ids, answer := running.readCancel(call)
+			unwanted = append(unwanted, ids...)
+			n.finished = append(n.finished, answer)
 		case c.tools.Lookup(call.Name) == nil: // Anthropic refuses to hear that such a call is running
 			n.finished = append(n.finished, failed(call, "There is no such tool."))
 		default:
 			n.calls = append(n.calls, call)
 		}
 	}
-	return n, running.Start(n.calls)
+	n.cancelled = running.cancel(unwanted)
+	return n, running.start(n.calls)
 }
 
 func failed(call tool.Call, why string) tool.Finished {
@@ -80,8 +99,9 @@ func (c asyncChat) add(ctx context.Context, n *news, finished []tool.Finished) {
 }
 
 // close waits for the open calls, so that the news has a final result for each.
-func (c asyncChat) close(ctx context.Context, running *tool.Async, n *news) error {
-	rest, err := running.Close()
+func (c asyncChat) close(ctx context.Context, running *openCalls, n *news) error {
+	rest, err := running.async.Close()
+	n.overdue = nil
 	c.add(ctx, n, rest)
 	for _, call := range n.stillRunning() { // Start has refused their message
 		n.finished = append(n.finished, failed(call, "The call did not run."))
@@ -91,7 +111,7 @@ func (c asyncChat) close(ctx context.Context, running *tool.Async, n *news) erro
 
 // await adds to the news. It waits as [tool.Async.Wait] does, but stops when the user writes, or
 // after the limit unless that is 0.
-func (c asyncChat) await(ctx context.Context, running *tool.Async, n *news, limit time.Duration, calls ...tool.Call) {
+func (c asyncChat) await(ctx context.Context, running *openCalls, n *news, limit time.Duration, calls ...tool.Call) {
 	ctx, stop := context.WithCancel(ctx)
 	if limit > 0 {
 		timer := time.AfterFunc(limit, stop)
@@ -99,30 +119,53 @@ func (c asyncChat) await(ctx context.Context, running *tool.Async, n *news, limi
 	}
 	var listening sync.WaitGroup
 	listening.Go(func() {
-		n.said = c.listen(ctx)
+		c.listen(ctx, n)
 		stop()
 	})
-	finished := running.Wait(ctx, calls...)
+	finished := running.wait(ctx, calls...)
 	stop()
 	listening.Wait() // or a message that the user writes at this moment would be lost
 	c.add(ctx, n, finished)
+	ranOut := len(finished) == 0 && len(n.said) == 0
+	if ranOut {
+		n.overdue = slices.Clone(running.calls)
+	}
 }
 
-// listen returns the next message of the user, or "" when ctx is done.
-func (c asyncChat) listen(ctx context.Context) string {
+// listen waits until the news has a message of the user, or until ctx is done.
+func (c asyncChat) listen(ctx context.Context, n *news) {
 	said := c.said
-	for {
+	for len(n.said) == 0 {
 		select {
 		case text, isOpen := <-said:
-			if strings.TrimSpace(text) != "" {
-				return text
-			}
+			n.addSaid(text)
 			if !isOpen {
 				said = nil
 			}
 		case <-ctx.Done():
-			return ""
+			return
 		}
+	}
+}
+
+// catchUp adds all that the user has written so far to the news, and does not wait.
+func (c asyncChat) catchUp(n *news) {
+	for {
+		select {
+		case text, isOpen := <-c.said:
+			if !isOpen {
+				return
+			}
+			n.addSaid(text)
+		default:
+			return
+		}
+	}
+}
+
+func (n *news) addSaid(text string) {
+	if strings.TrimSpace(text) != "" { // Anthropic refuses a blank text
+		n.said = append(n.said, text)
 	}
 }
 
@@ -150,8 +193,12 @@ func (n news) results() (calls []tool.Call, results []tool.Result) {
 	for _, f := range n.finished {
 		calls, results = append(calls, f.Call), append(results, f.Result)
 	}
+	ending := "The wait has ended."
+	if len(n.overdue) > 0 {
+		ending = "The wait has timed out. " + listOpen(n.overdue)
+	}
 	for _, c := range n.waits {
-		calls, results = append(calls, c), append(results, tool.Text("The wait has ended."))
+		calls, results = append(calls, c), append(results, tool.Text(ending))
 	}
 	return calls, results
 }

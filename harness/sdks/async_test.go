@@ -12,6 +12,7 @@ import (
 
 	"github.com/anthropics/anthropic-sdk-go/v2"
 	"github.com/anthropics/anthropic-sdk-go/v2/option"
+	"github.com/openai/openai-go/v3/responses"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -123,7 +124,8 @@ func TestAWaitEndsAtItsLimitOrAtOnceIfNothingRuns(t *testing.T) {
 	forBothLoops(t, func(t *testing.T, provider oddtools.Provider, host asyncHost) {
 		model := provider.Script(t, "1:wait", "c:crawl 2:wait")
 		require.NoError(t, host(t, oddtools.Client(model), release(t))(t.Context(), "Go."))
-		want := []string{"0s The wait has ended.", "10m0s The wait has ended.", "1h0m0s crawl done"}
+		const timedOut = "10m0s The wait has timed out. These calls are running or queued:\nID c: crawl \"{}\""
+		want := []string{"0s The wait has ended.", timedOut, "1h0m0s crawl done"}
 		assert.Equal(t, want, model.FinalResults)
 	})
 	for arguments, want := range map[string]time.Duration{
@@ -203,13 +205,52 @@ func TestCallsThatStartHasRefusedAreNotLeftRunning(t *testing.T) {
 	assert.Empty(t, unsent.stillRunning())
 }
 
-func TestAToolOfTheHostCannotBeNamedWait(t *testing.T) {
-	run := func(context.Context, struct{}) (string, error) { return "", nil }
-	wait, err := tool.New(tool.Spec[struct{}, string]{Name: "wait", Run: run})
-	require.NoError(t, err)
-	chat := release(t)
-	chat.tools, err = tool.NewSet(wait)
-	require.NoError(t, err)
-	_, err = chat.open(t.Context())
-	assert.ErrorContains(t, err, "another name")
+func TestAToolOfTheHostCannotHaveTheNameOfOneOfTheLoop(t *testing.T) {
+	for _, name := range []string{"wait", cancelName} {
+		run := func(context.Context, struct{}) (string, error) { return "", nil }
+		own, err := tool.New(tool.Spec[struct{}, string]{Name: name, Run: run})
+		require.NoError(t, err)
+		chat := release(t)
+		chat.tools, err = tool.NewSet(own)
+		require.NoError(t, err)
+		_, err = chat.open(t.Context())
+		assert.ErrorContains(t, err, "another name")
+	}
+}
+
+func TestWhatTheUserWritesGoesOutWithTheNextRequest(t *testing.T) {
+	forBothLoops(t, func(t *testing.T, provider oddtools.Provider, host asyncHost) {
+		model, requests := provider.Script(t, "1:weather", "2:nope", "3:wait", "4:cancel_calls"), 0
+		said, chat := make(chan string, 2), release(t)
+		chat.said = said
+		write := func() {
+			said <- fmt.Sprint("first ", requests)
+			said <- fmt.Sprint("second ", requests)
+		}
+		write()
+		interrupted := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			model.ServeHTTP(w, r)
+			require.Regexp(t, fmt.Sprintf("(?s)first %d.*second %[1]d", requests), model.Text())
+			requests++
+			if requests <= 5 { // the fifth gets the final answer
+				write()
+			}
+		})
+		require.NoError(t, host(t, oddtools.Client(interrupted), chat)(t.Context(), "Go."))
+		assert.Equal(t, 6, requests)
+	})
+}
+
+func TestTheMessagesOfAResponseAreShownApart(t *testing.T) {
+	want := []string{"I start it.", "It runs."}
+	var message anthropic.Message
+	require.NoError(t, message.UnmarshalJSON([]byte(`{"content":[{"type":"thinking"},
+		{"type":"text","text":"I start"},{"type":"text","text":" it."},{"type":"tool_use"},{"type":"text","text":"It runs."}]}`)))
+	assert.Equal(t, want, claudeTexts(&message))
+
+	var response responses.Response
+	require.NoError(t, response.UnmarshalJSON([]byte(`{"output":[{"type":"function_call"},
+		{"type":"message","content":[{"type":"output_text","text":"I start"},{"type":"output_text","text":" it."}]},
+		{"type":"message","content":[{"type":"output_text","text":"It runs."}]}]}`)))
+	assert.Equal(t, want, openAITexts(&response))
 }

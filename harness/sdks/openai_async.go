@@ -26,6 +26,7 @@ func converseOpenAIAsync(ctx context.Context, client openai.Client, chat asyncCh
 		request.Input.OfInputItemList = append(request.Input.OfInputItemList, openAINews(unsent)...)
 		err = cmp.Or(err, closeErr)
 	}()
+	chat.catchUp(&unsent)
 	for ctx.Err() == nil {
 		next := *request
 		next.Input.OfInputItemList = slices.Concat(request.Input.OfInputItemList, openAINews(unsent))
@@ -38,7 +39,9 @@ func converseOpenAIAsync(ctx context.Context, client openai.Client, chat asyncCh
 			return err
 		}
 		request.PreviousResponseID, request.Input.OfInputItemList = openai.String(response.ID), nil
-		chat.show(response.OutputText())
+		for _, text := range openAITexts(response) {
+			chat.show(text)
+		}
 		unsent, err = chat.start(ctx, running, calls)
 		if err != nil {
 			return err
@@ -46,22 +49,27 @@ func converseOpenAIAsync(ctx context.Context, client openai.Client, chat asyncCh
 		due := withoutAsync(unsent.calls, response)
 		switch {
 		case len(due) > 0: // OpenAI takes no request without these results, however long they take
-			chat.add(ctx, &unsent, running.Wait(ctx, due...))
+			chat.add(ctx, &unsent, running.wait(ctx, slices.Concat(due, unsent.cancelled)...))
+		case len(unsent.cancelled) > 0:
+			chat.await(ctx, running, &unsent, 0, unsent.cancelled...)
 		case len(unsent.waits) > 0:
 			chat.await(ctx, running, &unsent, waitLimit(unsent.waits[0]))
-		case len(unsent.finished) > 0: // it has called an unknown tool, and reads so at once
-		case running.Len() > 0: // the model has stopped, but its work is not done
+		case len(unsent.finished) > 0: // the loop has answered a call, which the model reads at once
+		case len(running.calls) > 0: // the model has stopped, but its work is not done
 			chat.await(ctx, running, &unsent, 0)
-		default:
+		}
+		chat.catchUp(&unsent)
+		isDone := len(calls) == 0 && len(running.calls) == 0 && len(unsent.finished) == 0
+		if isDone && len(unsent.said) == 0 {
 			return nil
 		}
 	}
 	return context.Cause(ctx)
 }
 
-// openAIAsyncRequest returns the first request. It marks the slow tools as async, and adds a wait
-// tool, which OpenAI does not have. A call of any other tool holds up the conversation until it has
-// ended. So list a quick tool as slow too if its calls often have to wait for slow ones.
+// openAIAsyncRequest returns the first request. It marks the slow tools as async, and adds the tools
+// for waiting and cancelling. A call of any other tool holds up the conversation until it has ended,
+// so the model cannot cancel it. List a quick tool as slow too if its calls can queue after slow ones.
 func openAIAsyncRequest(chat asyncChat, model, question string) (responses.ResponseNewParams, error) {
 	request, err := openAIRequest(chat.tools, model, question)
 	if err != nil {
@@ -72,15 +80,31 @@ func openAIAsyncRequest(chat asyncChat, model, question string) (responses.Respo
 			t.OfFunction.Async = openai.Bool(true)
 		}
 	}
-	wait := responses.FunctionToolParam{
-		Name:        "wait",
-		Description: openai.String("Wait until one of your running calls has a result."),
-		Strict:      openai.Bool(false),
+	const waitSchema = `{"type":"object","properties":{"timeout_seconds":{"type":"number"}}}`
+	for _, own := range []struct{ name, description, schema string }{
+		{"wait", "Wait until one of your running calls has a result.", waitSchema},
+		{cancelName, cancelDescription, cancelSchema},
+	} {
+		param := responses.FunctionToolParam{
+			Name: own.name, Description: openai.String(own.description), Strict: openai.Bool(false),
+		}
+		if err := json.Unmarshal([]byte(own.schema), &param.Parameters); err != nil {
+			return request, err
+		}
+		request.Tools = append(request.Tools, responses.ToolUnionParam{OfFunction: &param})
 	}
-	const schema = `{"type":"object","properties":{"timeout_seconds":{"type":"number"}}}`
-	err = json.Unmarshal([]byte(schema), &wait.Parameters)
-	request.Tools = append(request.Tools, responses.ToolUnionParam{OfFunction: &wait})
-	return request, err
+	return request, nil
+}
+
+// openAITexts returns the text of each message. A response with an async call often has two.
+func openAITexts(response *responses.Response) (texts []string) {
+	for item := range slices.Chunk(response.Output, 1) {
+		text := responses.Response{Output: item}.OutputText()
+		if text != "" {
+			texts = append(texts, text)
+		}
+	}
+	return texts
 }
 
 // withoutAsync returns the calls that the model waits for. A [tool.Call] does not have that mark.
@@ -92,11 +116,14 @@ func withoutAsync(calls []tool.Call, response *responses.Response) []tool.Call {
 	return slices.DeleteFunc(slices.Clone(calls), func(c tool.Call) bool { return isAsync[c.ID] })
 }
 
-// openAINews returns the items with the news. A call that is still running needs none.
+// openAINews returns the items with the news.
 func openAINews(n news) responses.ResponseInputParam {
 	items := openAIResults(n.results())
-	if n.said != "" {
-		items = append(items, openAIMessage(n.said))
+	if open := n.stillRunning(); len(open) > 0 { // a call has only one result, so its ID needs a message
+		items = append(items, openAIMessage("(From the host, not the user.) "+listOpen(open)))
+	}
+	for _, text := range n.said {
+		items = append(items, openAIMessage(text))
 	}
 	return items
 }

@@ -45,14 +45,33 @@
 //
 // With the loops in anthropic_async.go and openai_async.go, the model keeps working while slow calls
 // run, and the user can write in the meantime. They are built on [tool.Async]. Copy one of them with
-// async.go, calls.go and attachments.go. The one for OpenAI also needs the last three functions of
-// openai.go.
+// async.go, async_cancel.go, calls.go and attachments.go. The one for OpenAI also needs the last three
+// functions of openai.go. Both take their settings from an asyncChat:
 //
-// Such a loop returns only when every call has ended. If a request fails, it waits for the running
-// calls and adds their results to the history. Cancel the context to stop them instead. The loops
-// answer the tool named wait themselves, and return an error if one of your tools has that name, or
-// if call IDs are empty or repeated. To share a domain or to add a policy, change asyncChat.open.
-// They are tested only against mocks that follow the providers' documentation: no live provider
+//	chat := asyncChat{
+//		tools:    tools,
+//		slow:     []string{"build", "test", "deploy"},
+//		pipeline: &tool.Pipeline{SkipDependents: true}, // no deploy after a failed test
+//		said:     said,
+//		show:     show,
+//	}
+//
+// Add your policy to that pipeline. For a sub-agent, leave the pipeline out, so that it keeps its
+// caller's. To share a domain, change asyncChat.open.
+//
+// The loops give the model two more tools, wait and cancel_calls, and answer those themselves, without
+// the pipeline. They return an error if one of your tools has such a name, or if call IDs are empty or
+// repeated. If a cancelled tool does not return within five seconds, no other call starts, and the turn
+// ends with an error.
+//
+// What the user writes goes out with the next request, unless that only continues a turn that Anthropic
+// has paused. It stops nothing by itself: queued calls keep starting until the model cancels them.
+// With OpenAI, there is no next request while a call of a tool that is not listed as slow is open. So
+// list every tool that the user may want to stop.
+//
+// Such a loop returns only when every call has ended. If a request fails, the running and queued calls
+// first finish, and their results are added to the history. Cancel the context to stop them instead.
+// The loops are tested only against mocks that follow the providers' documentation: no live provider
 // was asked.
 package sdks
 

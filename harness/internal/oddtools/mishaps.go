@@ -181,9 +181,13 @@ func (s *mishapServer) replyTo(sent request, m mishap) reply {
 	var items []string
 	for i, call := range m.calls {
 		id, name, isCall := strings.Cut(call, ":")
+		name, arguments, hasArguments := strings.Cut(name, ":")
 		item := s.fallbackItem
 		if isCall {
 			item = fmt.Sprintf(s.callItem, i, id, name)
+		}
+		if hasArguments {
+			item = strings.NewReplacer(`"{}"`, fmt.Sprintf("%q", arguments), "{}", arguments).Replace(item)
 		}
 		isAsync := slices.ContainsFunc(sent.Tools, func(d declaration) bool { return d.Async && d.Name == name })
 		if isAsync {

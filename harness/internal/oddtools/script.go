@@ -21,6 +21,7 @@ type Script struct {
 }
 
 // Script returns a mock that sends these messages. Each lists its calls, as in "id:tool id:tool".
+// Arguments without spaces can follow a second colon.
 func (p Provider) Script(t *testing.T, messages ...string) *Script {
 	s := &Script{server: mishapServer{Provider: p, t: t}, start: time.Now()}
 	for _, m := range messages {
