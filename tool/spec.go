@@ -169,7 +169,9 @@ type Spec[In, Out any] struct {
 	// postponed question never expires.
 	External bool
 
-	// EndsTurn says that the turn of an agent ends after a call that succeeds.
+	// EndsTurn says that the turn of an agent ends after a call that succeeds. The other calls of its
+	// message still run, including later ones. For a question whose answer those must wait for, use
+	// External instead.
 	EndsTurn bool
 
 	// MakesCalls says that the body does nothing but make nested calls, as a program or a sub-agent

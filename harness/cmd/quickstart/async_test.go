@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"testing"
@@ -17,7 +18,8 @@ import (
 )
 
 func converseAsync(ctx context.Context, chat *AsyncChat, tools *tool.Set) (err error) {
-	running, err := new(tool.Pipeline).OpenAsync(ctx, tools, exec.In(domain), exec.GracePeriod(5*time.Second))
+	pipeline := &tool.Pipeline{SkipDependents: true} // no deploy after a failed test
+	running, err := pipeline.OpenAsync(ctx, tools, exec.In(domain), exec.GracePeriod(5*time.Second))
 	if err != nil {
 		return err
 	}
@@ -51,6 +53,7 @@ func converseAsync(ctx context.Context, chat *AsyncChat, tools *tool.Set) (err e
 type AsyncChat struct {
 	script  []string
 	start   time.Time
+	cancel  func()
 	results []string
 }
 
@@ -60,6 +63,10 @@ func (c *AsyncChat) Ask(ctx context.Context) ([]tool.Call, error) {
 	}
 	name := c.script[0]
 	c.script = c.script[1:]
+	if name == "give up" {
+		c.cancel()
+		return nil, errOutage
+	}
 	if name == "outage" {
 		return nil, errOutage
 	}
@@ -76,13 +83,16 @@ func (c *AsyncChat) AddResults(finished []tool.Finished) {
 
 func releaseTools(t *testing.T) *tool.Set {
 	tools := new(tool.Set)
-	for name, key := range map[string]string{"build": "app", "test": "app", "deploy": "app", "weather": "sky"} {
+	for name, key := range map[string]string{"build": "app", "test": "app", "failing_test": "app", "deploy": "app", "weather": "sky"} {
 		made, err := tool.New(tool.Spec[struct{}, string]{
 			Name:     name,
 			Classify: func(struct{}) (plan.Call, error) { return plan.Writes(key), nil },
 			Run: func(context.Context, struct{}) (string, error) { // it ignores its context
 				if key == "app" {
 					time.Sleep(5 * time.Minute)
+				}
+				if name == "failing_test" {
+					return "", errors.New("a test has failed")
 				}
 				return "done", nil
 			},
@@ -103,18 +113,47 @@ func TestTheAsyncLoopKeepsTheOrderAndEveryResult(t *testing.T) {
 	}{
 		{all, time.Hour, nil, []string{"30s weather:", "5m0s build:", "10m0s test:", "15m0s deploy:"}},
 		{all, 15 * time.Second, context.DeadlineExceeded, []string{"test:NOT_RUN", "20s build:ABANDONED"}},
+		{[]string{"failing_test", "deploy"}, time.Hour, nil, []string{"5m0s failing_test:", "5m0s deploy:NOT_RUN"}},
+		{[]string{"build", "deploy", "give up"}, time.Hour, errOutage, []string{"25s deploy:NOT_RUN", "25s build:ABANDONED"}},
 		{[]string{"build", "outage"}, time.Hour, errOutage, []string{"5m0s build:"}},
 	} {
 		inBubble(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), c.timeout)
 			defer cancel()
-			chat := &AsyncChat{script: c.script, start: time.Now()}
+			chat := &AsyncChat{script: c.script, start: time.Now(), cancel: cancel}
 			assert.ErrorIs(t, converseAsync(ctx, chat, releaseTools(t)), c.err)
 			require.Len(t, chat.results, len(c.results))
 			for i, want := range c.results {
 				assert.Contains(t, chat.results[i], want)
 			}
 			time.Sleep(time.Hour)
+		})
+	}
+}
+
+func TestAMissingRecordStallsNoOtherCall(t *testing.T) {
+	type order struct {
+		ID string `json:"id,omitempty"`
+	}
+	for err, want := range map[error]string{sql.ErrNoRows: "10s weather:", errOutage: "5m0s weather:"} {
+		inBubble(t, func(t *testing.T) {
+			refund, specErr := tool.New(tool.Spec[order, string]{
+				Name: "refund",
+				ClassifyContext: func(_ context.Context, in order) (plan.Call, error) {
+					if errors.Is(err, sql.ErrNoRows) { // an earlier call may yet create the order, for any customer
+						return plan.Join(plan.Writes("orders/"+in.ID), plan.WritesTree("customers")), nil
+					}
+					return plan.Call{}, err
+				},
+				Run:      func(context.Context, order) (string, error) { return "", err },
+				ReadOnly: true, // or its failure would skip the weather
+			})
+			require.NoError(t, specErr)
+			tools := releaseTools(t)
+			require.NoError(t, tools.Swap(nil, refund))
+			chat := &AsyncChat{script: []string{"build", "refund", "weather"}, start: time.Now()}
+			require.NoError(t, converseAsync(t.Context(), chat, tools))
+			assert.Contains(t, chat.results, want)
 		})
 	}
 }

@@ -25,7 +25,7 @@ func TestEveryRecommendedDeclarationIsTestedHere(t *testing.T) {
 	tests, err := os.ReadFile("declarations_test.go")
 	require.NoError(t, err)
 	declaration := regexp.MustCompile(`(plan|root)\.(Reads|Writes|Free)\w*\([^()]*\)`)
-	for name, page := range read(t, "{README.md,plan/doc.go,exec/doc.go,tool/doc.go}") {
+	for name, page := range read(t, "{README.md,tool/HOSTS.md,plan/doc.go,exec/doc.go,tool/doc.go}") {
 		for _, recommended := range declaration.FindAllString(page, -1) {
 			assert.True(t, strings.Contains(string(tests), recommended), "%s: %s has no test", name, recommended)
 		}
@@ -116,6 +116,11 @@ func TestDeclarationsConflictAsThePagesSay(t *testing.T) {
 		require.NoError(t, err)
 		return class
 	}
+	must := func(class plan.Call, err error) plan.Call {
+		require.NoError(t, err)
+		return class
+	}
+	in := struct{ ID, Path string }{"1", "a.txt"}
 	cancel := func(in struct{ ID string }) plan.Call { return plan.Writes("orders/" + in.ID) }
 	first, second := struct{ ID string }{"1"}, struct{ ID string }{"2"}
 
@@ -132,6 +137,12 @@ func TestDeclarationsConflictAsThePagesSay(t *testing.T) {
 		{plan.Reads("a.txt"), plan.Writes("a.txt"), true},
 		{plan.Call{ConcurrencySafe: true}, plan.Call{ConcurrencySafe: true}, false},
 		{plan.Call{ConcurrencySafe: true}, plan.Call{ConcurrencySafe: false}, true},
+		// The guide for hosts
+		{must(root.Reads(in.Path)), must(root.Writes(in.Path)), true},
+		{must(root.Reads(".")), write("src/a.txt"), true},
+		{must(root.Reads(".")), must(root.Reads(in.Path)), false},
+		{plan.Join(plan.Writes("orders/"+in.ID), plan.Free()), cancel(first), true},
+		{plan.WritesTree("customers"), plan.Reads("customers/C2"), true},
 		// Package plan
 		{plan.Reads("orders/1"), plan.Reads("orders/1"), false},
 		{plan.Writes("orders/1"), plan.Reads("orders/1"), true},

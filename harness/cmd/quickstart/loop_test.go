@@ -19,7 +19,7 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
-var domain = exec.NewDomain() // keeps the calls of all conversations apart
+var domain = exec.NewDomain() // for all conversations that use the same data
 
 func converse(ctx context.Context, chat *Chat, tools *tool.Set) error {
 	pipeline := &tool.Pipeline{Budget: tool.Budget{Result: 50_000}} // shortens longer results
@@ -53,7 +53,7 @@ func converse(ctx context.Context, chat *Chat, tools *tool.Set) error {
 }
 
 // Chat stands for a host's client of its provider. This one speaks chat completions, and does what
-// the README says that it must.
+// the guide says that it must.
 type Chat struct {
 	client   *http.Client
 	messages []json.RawMessage
@@ -92,7 +92,7 @@ func (c *Chat) AddResult(call tool.Call, text string, failed bool) {
 	c.add(map[string]any{"role": "tool", "tool_call_id": call.ID, "content": text, "failed": failed})
 }
 
-// The README says that Ask must repair the IDs.
+// The guide says that Ask must repair the IDs.
 func TestTheLoopSurvivesMishaps(t *testing.T) {
 	host := func(t *testing.T, client *http.Client, tools tool.Tools) oddtools.Say {
 		set, err := tool.NewSet(tools.List()...)
