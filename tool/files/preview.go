@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -46,9 +47,15 @@ func (ws *Workspace) Preview(ctx context.Context, call *tool.Invocation) (*Chang
 	case "list":
 		return previewPaths(call, func(in *listArgs) (plan.Call, error) { return ws.w.root.Reads(orRoot(in.Path)) })
 	case "grep":
-		return previewPaths(call, ws.w.greps)
+		return preview(call, func(in *grepArgs) (*Change, error) {
+			_, err := ws.w.greps(in)
+			return nil, cmp.Or(in.at.err, in.selection.base.err, err)
+		})
 	case "glob":
-		return previewPaths(call, ws.w.globs)
+		return preview(call, func(in *globArgs) (*Change, error) {
+			_, err := ws.w.globs(in)
+			return nil, cmp.Or(in.at.err, in.selection.base.err, err)
+		})
 	}
 	return nil, nil
 }
