@@ -42,6 +42,9 @@ func TestT22CancelStopsOnlyItsCallAndItsDependents(t *testing.T) {
 }
 
 func TestT22CancelClosesTheQuestionOfItsCall(t *testing.T) {
+	ask := func(context.Context, *tool.Invocation) (tool.Verdict, error) {
+		return tool.Verdict{Action: tool.Ask}, nil
+	}
 	var asked []string
 	approve := func(ctx context.Context, q tool.Question) (tool.Answer, error) {
 		asked = append(asked, q.Call.Call.ID)
