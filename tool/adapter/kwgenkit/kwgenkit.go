@@ -17,7 +17,11 @@
 //
 // Genkit shows a tool no id, so it can mix up the results of calls with equal names and arguments.
 // The adapter corrects that before the next request to the model. It cannot do so in the streamed
-// chunk with the results, or in a message that was interrupted. The effects have the right order.
+// chunk with the results, in a message that was interrupted, or among results that your middleware has
+// changed. The effects have the right order. The adapter only moves results, and keeps such changes.
+//
+// Some of the middleware that comes with newer versions of Genkit does not work with the adapter.
+// The README of package adapter lists it.
 package kwgenkit
 
 import (
@@ -80,7 +84,7 @@ func (r *run) middleware(next ai.ModelFunc) ai.ModelFunc {
 		if err != nil || resp == nil {
 			return resp, err
 		}
-		m, err := newMessage(r.guard, req.Tools, resp.ToolRequests())
+		m, err := newMessage(r.guard, req.Tools, requestsIn(resp.Message))
 		if err != nil {
 			return nil, err
 		}

@@ -31,6 +31,20 @@ type call struct {
 	output  json.RawMessage
 }
 
+// requestsIn returns the calls in a message, which can be nil. Genkit's own method for that has
+// another result type since version 1.10.
+func requestsIn(m *ai.Message) (requests []*ai.ToolRequest) {
+	if m == nil {
+		return nil
+	}
+	for _, p := range m.Content {
+		if p.IsToolRequest() {
+			requests = append(requests, p.ToolRequest)
+		}
+	}
+	return requests
+}
+
 func newMessage(guard *adapter.Guard, tools []*ai.ToolDefinition, requests []*ai.ToolRequest) (*message, error) {
 	m, seen := &message{order: guard.NewOrder()}, map[string]bool{}
 	for i, r := range requests {
@@ -75,52 +89,4 @@ func (m *message) take(name, arguments string) *call {
 		}
 	}
 	return &call{Call: adapter.Call{Name: name, Arguments: arguments}}
-}
-
-// sortResults gives each call its own result in the request that follows the message.
-func (m *message) sortResults(req *ai.ModelRequest) {
-	if len(req.Messages) == 0 {
-		return
-	}
-	results := req.Messages[len(req.Messages)-1]
-	if results.Role != ai.RoleTool || len(results.Content) != len(m.calls) {
-		return
-	}
-	parts := make([]*ai.Part, len(m.calls))
-	for i, c := range m.calls {
-		// Results with other refs belong to another run that was given the same registry.
-		answers := func(p *ai.Part) bool { return p.IsToolResponse() && p.ToolResponse.Ref == c.request.Ref }
-		var r ai.MultipartToolResponse
-		if !slices.ContainsFunc(results.Content, answers) || json.Unmarshal(c.output, &r) != nil {
-			return
-		}
-		parts[i] = ai.NewToolResponsePart(&ai.ToolResponse{Name: c.Name, Ref: c.request.Ref, Output: r.Output, Content: r.Content})
-	}
-	results.Content = parts
-}
-
-// sortByRefs puts the last results of a request in the order of their calls. After a resume,
-// Genkit lists them as they finish, and no message of this run knows the calls.
-func sortByRefs(req *ai.ModelRequest) {
-	n := len(req.Messages)
-	if n < 2 || req.Messages[n-1].Role != ai.RoleTool {
-		return
-	}
-	calls, results := req.Messages[n-2], req.Messages[n-1]
-	var sorted []*ai.Part
-	rest := slices.Clone(results.Content)
-	for _, c := range calls.Content {
-		i := slices.IndexFunc(rest, func(r *ai.Part) bool {
-			return c.IsToolRequest() && r.IsToolResponse() &&
-				r.ToolResponse.Ref == c.ToolRequest.Ref && r.ToolResponse.Name == c.ToolRequest.Name
-		})
-		if i >= 0 {
-			sorted = append(sorted, rest[i])
-			rest = slices.Delete(rest, i, i+1)
-		}
-	}
-	sorted = append(sorted, rest...)
-	if !slices.Equal(sorted, results.Content) { // the message can be one that the host shares
-		results.Content = sorted
-	}
 }
