@@ -55,7 +55,8 @@
 // # Limits
 //
 // [ParseCalls] reads responses of up to 64 MiB with up to 100,000 calls. The arguments of one call
-// can have up to 32 MiB, and up to a million names and values. A larger call is refused as invalid.
+// can have up to 32 MiB, a million names and values, and 1,000 levels of nesting. A larger call is
+// refused as invalid.
 //
 // Your tests can use testing/synctest, because all timeouts come from the packages time and
 // context.

@@ -49,3 +49,16 @@ func TestErrorWithoutTextCostsOnlyItsCall(t *testing.T) {
 	}))
 	assert.Equal(t, []tool.Code{tool.InvalidArguments, ""}, codes(run(t, new(tool.Pipeline), s, calls("bad", "good")...)))
 }
+
+func TestArgumentsCanHaveAThousandLevels(t *testing.T) {
+	type filter struct {
+		Not *filter `json:"not,omitempty"`
+	}
+	search := func(context.Context, filter) (string, error) { return "found", nil }
+	tools := newSet(t, newTool(t, tool.Spec[filter, string]{Name: "search", Run: search}))
+	for levels, want := range map[int]string{1000: "found", 1001: "more than 1000 levels", 20_000: "more than 1000 levels"} {
+		arguments := strings.Repeat(`{"not":`, levels-1) + "{}" + strings.Repeat("}", levels-1)
+		result := run(t, new(tool.Pipeline), tools, tool.Call{Name: "search", Arguments: arguments})[0]
+		assert.Contains(t, result.Text(), want)
+	}
+}

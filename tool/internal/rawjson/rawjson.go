@@ -18,6 +18,13 @@ import (
 // maxValues is how many names and values the arguments of one call can have.
 const maxValues = 1_000_000
 
+// maxDepth is how many levels the arguments can have. The errors of a validator need memory that
+// grows with the square of the depth.
+const maxDepth = 1000
+
+// ErrTooDeep is the error of [Check] for arguments with too many levels.
+var ErrTooDeep = fmt.Errorf("the arguments are nested more than %d levels deep", maxDepth)
+
 // Lenient makes a decoder accept what [Check] refuses later.
 var Lenient = []jsontext.Options{jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)}
 
@@ -25,14 +32,15 @@ var Lenient = []jsontext.Options{jsontext.AllowDuplicateNames(true), jsontext.Al
 // repeated names and invalid text, which another parser could read in another way. Numbers are
 // bounded, because computing with a number such as 1e999999999 takes forever.
 func Check(raw []byte) error {
-	if err := SyntaxError(raw); err != nil {
-		return err
-	}
-	d := Decoder(raw, Lenient...) // it need not check the names again
+	// The limits come first, because the check of the syntax has one for depth that it does not name.
+	d := Decoder(raw, Lenient...)
 	for values := 0; values <= maxValues; {
 		token, err := d.ReadToken()
-		if err != nil { // the end, as the JSON is valid
-			return nil
+		if err != nil { // the end, or a mistake
+			return SyntaxError(raw)
+		}
+		if d.StackDepth() > maxDepth {
+			return ErrTooDeep
 		}
 		kind := token.Kind()
 		if kind == '0' && !computable(token.String()) {

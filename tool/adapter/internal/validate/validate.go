@@ -5,10 +5,13 @@ package validate
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/google/jsonschema-go/jsonschema"
+
+	"github.com/keywave-go/keywave/tool/internal/rawjson"
 )
 
 // A Schema checks arguments. The zero Schema accepts all.
@@ -64,6 +67,9 @@ func (s Schema) Check(arguments string) error {
 	}
 	var value any
 	text := cmp.Or(strings.TrimSpace(arguments), "null")
+	if err := rawjson.Check([]byte(text)); errors.Is(err, rawjson.ErrTooDeep) {
+		return err
+	}
 	if err := json.Unmarshal([]byte(text), &value); err != nil {
 		return fmt.Errorf("the arguments are not JSON: %w", err)
 	}

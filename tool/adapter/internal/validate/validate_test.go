@@ -2,6 +2,7 @@ package validate_test
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -33,4 +34,11 @@ func TestOnlyClearViolationsCount(t *testing.T) {
 		assert.Equal(t, tt.strict, validate.Strict(schema).Check(tt.arguments) == nil, "%+v", tt)
 		assert.Equal(t, tt.lenient, validate.Lenient(schema).Check(tt.arguments) == nil, "%+v", tt)
 	}
+}
+
+func TestDeepArgumentsDoNotReachTheValidator(t *testing.T) {
+	recursive := validate.Strict(map[string]any{"type": "array", "items": map[string]string{"$ref": "#"}})
+	nested := func(levels int) string { return strings.Repeat("[", levels) + strings.Repeat("]", levels) }
+	assert.NoError(t, recursive.Check(nested(1000)))
+	assert.ErrorContains(t, recursive.Check(nested(1001)), "1000 levels")
 }
