@@ -31,6 +31,10 @@ func run(ctx context.Context, bash, dir, command string, o options) (output, err
 			"write long texts to a file first, or use several commands", len(command), commandLimits)
 	}
 	if err != nil {
+		_, dirErr := os.Stat(dir)
+		if errors.Is(dirErr, os.ErrNotExist) { // the system's error would say that bash is missing
+			return output{}, fmt.Errorf("the working directory %s no longer exists, so no command can run", dir)
+		}
 		return output{}, err
 	}
 	stop := text.report(ctx)
