@@ -48,14 +48,29 @@ func (c cutter) size(cut session.Cut) int { return sizeOf(Request{Messages: c.me
 // next returns a cut that about halves what can be left out, or false if nothing can. Each cut
 // costs the provider's cache, so it must make room for many steps.
 func (c cutter) next() (session.Cut, bool) {
-	if c.tooLarge {
-		cut, found := c.dropBulkyFiles()
+	// This is the order in which things are left out. The first remedy that applies makes the cut.
+	for _, remedy := range []func() (session.Cut, bool){
+		c.dropBulkyFiles,    // old files, if the server objects to bytes that are mostly theirs
+		c.dropMoreFiles,     // more old files, if some have gone and a long message still does not fit
+		c.dropCrowdingFiles, // old files, once they outweigh what is left of the model's work
+		c.cutWork,           // old results, old steps, the middle of the newest results, the newest step
+		c.clipMessages,      // the last old files, and the middle of the user's long messages
+	} {
+		cut, found := remedy()
 		if found {
 			return cut, true
 		}
 	}
-	if c.now.Steps >= c.newest {
-		return c.clipMessages()
+	return c.now, false
+}
+
+// hasWork reports whether the model still gets any of its steps.
+func (c cutter) hasWork() bool { return c.now.Steps < c.newest }
+
+// cutWork returns a cut with fewer of the model's steps and results, or false if none are left.
+func (c cutter) cutWork() (session.Cut, bool) {
+	if !c.hasWork() {
+		return c.now, false
 	}
 	all := c.with(c.newest, 0)
 	total, fixed, withNewest := c.size(c.now), c.size(all), c.size(c.with(c.newest-1, 0))

@@ -51,6 +51,9 @@ func olderHalf(messages []*session.UserMessage) []*session.UserMessage {
 // answered messages are most of the request's bytes. If they are, and the server objects to those
 // bytes, then leaving out results or steps would lose much and gain little.
 func (c cutter) dropBulkyFiles() (session.Cut, bool) {
+	if !c.tooLarge {
+		return c.now, false
+	}
 	old := c.withFiles(c.longMessages().answered)
 	oldBytes := 0
 	for _, m := range old {
@@ -62,6 +65,38 @@ func (c cutter) dropBulkyFiles() (session.Cut, bool) {
 	cut := c.now
 	cut.Messages = c.limitsWith(olderHalf(old))
 	return cut, true
+}
+
+// dropMoreFiles continues to leave out old files for a long message. Cutting the model's work again
+// after each half of them would multiply the requests for a message that can never fit.
+func (c cutter) dropMoreFiles() (session.Cut, bool) {
+	long := c.longMessages()
+	old := c.withFiles(long.answered)
+	hasBegun := len(c.withOldFilesBack()) < len(c.now.Messages)
+	needsRoom := len(long.unanswered)+len(long.current) > 0
+	if c.guessing || !hasBegun || !needsRoom || len(old) == 0 {
+		return c.now, false
+	}
+	return c.clipping(olderHalf(old)), true
+}
+
+// dropCrowdingFiles returns a cut without the older files if they take more room than the model's
+// remaining work. Further cuts of that work would gain little, and cost the model its latest steps.
+// The last message with files is spared, because the work is probably about those.
+func (c cutter) dropCrowdingFiles() (session.Cut, bool) {
+	old := c.withFiles(c.longMessages().answered)
+	if c.guessing || !c.hasWork() || len(old) < 2 {
+		return c.now, false
+	}
+	var files size
+	for _, m := range old {
+		files.add(m.Content)
+	}
+	work := c.size(c.now) - c.size(c.with(c.newest, 0))
+	if files.other <= work {
+		return c.now, false
+	}
+	return c.clipping(olderHalf(old)), true
 }
 
 // withOldFilesBack returns the limits for messages, without those that the candidate has added for

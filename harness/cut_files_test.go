@@ -3,6 +3,7 @@ package harness_test
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -192,4 +193,51 @@ func TestTheTextOfAnOldAttachmentIsClippedIfItMustBe(t *testing.T) {
 	_, err = agent.Ask(t.Context(), strings.Repeat("y", 1500))
 	require.NoError(t, err)
 	assert.Contains(t, p.last[0].Text(), "bytes of this message are left out")
+}
+
+func TestOldAttachmentsGoBeforeTheLatestWork(t *testing.T) {
+	for _, photosPerMessage := range []int{1, 4} {
+		p := &provider{window: 90_000, refusal: harness.ErrTooLong, answer: reads(0)}
+		agent := p.agent(t, session.OpenMemory(), 0)
+		for n := range 8 / photosPerMessage {
+			_, err := agent.Ask(t.Context(), "look", slices.Repeat([]tool.Block{photo(n, photoBytes)}, photosPerMessage)...)
+			require.NoError(t, err)
+		}
+		p.answer = reads(p.steps+5, page{Text: 10_000})
+		_, err := agent.Ask(t.Context(), "read")
+		require.NoError(t, err)
+		assert.Equal(t, 1, p.overflows)
+		assert.Len(t, photosIn(p.last), 4)
+		for _, m := range p.last {
+			for _, r := range m.Results {
+				assert.Greater(t, len(r.Content[0].Text), 10_000)
+			}
+		}
+	}
+}
+
+func TestAFewAttachmentsOutlastMuchOldWork(t *testing.T) {
+	p := &provider{window: 90_000, refusal: harness.ErrTooLong, answer: reads(0)}
+	agent := p.agent(t, session.OpenMemory(), 0)
+	sendPhotos(t, agent, 3)
+	p.answer = reads(40, page{Text: 10_000})
+	_, err := agent.Ask(t.Context(), "read")
+	require.NoError(t, err)
+	assert.Positive(t, p.overflows)
+	assert.Equal(t, []int{1, 2, 3}, photosIn(p.last))
+}
+
+func TestOldAttachmentsDoNotMultiplyTheRequestsForAnOversizedMessage(t *testing.T) {
+	refusalsAfter := func(photos int) int {
+		p := &provider{window: 200_000, refusal: harness.ErrTooLong, answer: reads(24, page{Text: 4000})}
+		agent := p.agent(t, p.run(t, 0), 0)
+		sendPhotos(t, agent, photos)
+		_, err := agent.Ask(t.Context(), strings.Repeat("word ", 200_000))
+		require.ErrorIs(t, err, harness.ErrTooLong)
+		_, err = agent.Ask(t.Context(), "Never mind.")
+		require.NoError(t, err)
+		assert.Len(t, photosIn(p.last), photos)
+		return p.overflows
+	}
+	assert.LessOrEqual(t, refusalsAfter(8), refusalsAfter(0)*5/2)
 }

@@ -58,7 +58,7 @@ func refusals(calls []*session.Call) (messages []*session.UserMessage) {
 }
 
 // clipMessages returns a cut that clips messages of the user, or false if none may be clipped. It
-// is the last resort. The cut brings back the steps and results, which may fit again.
+// is the last resort.
 func (c cutter) clipMessages() (session.Cut, bool) {
 	long := c.longMessages()
 	oldFiles := olderHalf(c.withFiles(long.answered))
@@ -80,9 +80,15 @@ func (c cutter) clipMessages() (session.Cut, bool) {
 	if len(chosen) == 0 {
 		return c.now, false
 	}
+	return c.clipping(chosen), true
+}
+
+// clipping returns a cut that takes more from the chosen messages. It brings back the steps and
+// results that only the candidate has left out, because they may fit again.
+func (c cutter) clipping(chosen []*session.UserMessage) session.Cut {
 	cut := c.logged
 	cut.Messages = c.limitsWith(chosen)
-	return cut, true
+	return cut
 }
 
 // limitsWith returns the limits for messages after one more step for the chosen ones. A message

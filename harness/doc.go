@@ -73,8 +73,11 @@
 //
 // Files that the user has attached in earlier turns make room too, beginning with the oldest. Their
 // messages keep their text, with a note that names the type and size of each file. The agent
-// normally leaves out these files only after all results and steps. It leaves them out first if the
-// server says that the request has too many bytes, and the files are most of them.
+// leaves out these files once they take more room than the remaining results and steps, at an
+// estimated 1,500 tokens for each file. It normally keeps the files of the last such message until all
+// steps are gone. If leaving out some files has not made room for a long new message, the other files
+// go next. Files go first if the server says that the request has too many bytes, and they are most
+// of those bytes.
 //
 // If a new message from the user does not fit even after all cuts, [Agent.Ask] returns ErrTooLong,
 // but the session can continue. A later turn tries the whole message again, in case the model has
