@@ -71,6 +71,25 @@ func TestAStopClosesTheQuestionsOfAPausedTurn(t *testing.T) {
 	assert.Zero(t, shop.balance("north"))
 }
 
+func TestAStopWaitsForTheLogEvenIfItsClientHangsUp(t *testing.T) {
+	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		slowToStop := func(ctx context.Context, r harness.Request) (session.Message, error) {
+			return slowModel(context.WithoutCancel(ctx), r)
+		}
+		s := &service{config: harness.Config{Model: slowToStop}, lead: sessionsIn(dir)}
+		var turn sync.WaitGroup
+		turn.Go(func() { post(s.routes(), "/north/chat", "message=hello") })
+		synctest.Wait()
+
+		client, hangUp := context.WithTimeout(t.Context(), time.Second)
+		defer hangUp()
+		assert.NoError(t, s.stop(client, "north.chat"))
+		assert.Error(t, client.Err(), "the client has gone before the stop got the log")
+		turn.Wait()
+	})
+}
+
 // The guide advises this for a turn that has failed.
 func TestContinueRetriesWithoutRepeatingTheMessage(t *testing.T) {
 	var sent []string
