@@ -129,6 +129,7 @@ var (
 	refusedCall  = regexp.MustCompile(`tool_use_failed`)
 	badSchema    = regexp.MustCompile(`(?i)invalid schema|invalid_function_parameters`)
 	unknownModel = regexp.MustCompile(`model_not_found`)
+	wrongAPI     = regexp.MustCompile(`(?i)(use|only supported (in|by)) (the )?(/?v1/responses|responses API)`)
 	notFound     = regexp.MustCompile(`(?i)not.?found|not exist|(invalid|unknown) .*url|cannot post|404|^\s*$`)
 	manyTools    = regexp.MustCompile(`(?i)tools'?\s*: (array too long|maximum number)|too many (tools|functions)|` +
 		`maximum tools|(at most|more than|maximum of) \d+ (tools|function)`)
@@ -197,6 +198,8 @@ func (s *serverError) explain() (text string, kind error) {
 		return "a tool must be left out or offered in code mode, as the server has refused the request", nil
 	case s.status == http.StatusRequestEntityTooLarge, toolong.Match(s.summary()):
 		return "the conversation is too long for the model", harness.ErrTooLong
+	case s.says(wrongAPI):
+		return "the model needs the Responses API: set Config.API to openai.Responses, or pass --api responses", nil
 	case s.status == http.StatusForbidden:
 		return "the server does not allow the request", nil
 	case s.says(unknownModel):

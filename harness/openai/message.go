@@ -24,6 +24,9 @@ func (a *answer) message(server string) (session.Message, error) {
 	if m.CutOff { // the items can lack some of the text
 		a.items = nil
 	}
+	if final := a.finalAnswer(); final != "" && len(m.Calls) == 0 {
+		m.Content = tool.Text(final).Content // the items keep the commentary
+	}
 	if len(m.Content)+len(m.Calls) > 0 {
 		m.Native = a.native(server)
 	}

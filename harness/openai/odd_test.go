@@ -18,7 +18,7 @@ import (
 func TestOddToolsWorkInTheAgent(t *testing.T) {
 	cases := slices.Concat(oddtools.Schemas, oddtools.Results)
 	cases = append(cases, oddtools.Alternatives, oddtools.Tuple.Refused())
-	// After the refusal of one image, the agent sends none.
+	// The good images come together with the broken one, so they are left out too.
 	cases = append(cases, oddtools.BrokenImage.WithoutImages())
 	t.Run("chat", func(t *testing.T) { oddtools.Chat.Test(t, cases, agentLoop(openai.Chat)) })
 	t.Run("responses", func(t *testing.T) {

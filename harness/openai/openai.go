@@ -7,6 +7,14 @@
 // Each request has the whole conversation, and Responses is told not to store it. A server gets
 // back the reasoning and signatures that it has sent; other servers do not get them.
 //
+// PNG, JPEG, GIF and WebP images are sent. PDFs are not sent to any server, not even to OpenAI: as
+// with all other files, the model reads only their type and size.
+//
+// If a response without calls has commentary before its final answer, the text of the message is that
+// answer alone. The commentary is still streamed, stored, and sent back to the same server.
+//
+// On Azure, set [Config.API] to [Responses], because newer models take tools only through that API.
+//
 // Ollama drops the beginning of a conversation that exceeds its window, which can be as small as
 // 4,096 tokens. Start it with OLLAMA_CONTEXT_LENGTH=64000 or more.
 //
@@ -16,14 +24,13 @@
 // length, because Gemini can answer an overlong request like one that exceeds a quota:
 //
 //	model, err := openai.New(openai.Config{
-//		Model:   "gemini-2.5-pro",
+//		Model:   "gemini-3.8-flash",
 //		BaseURL: "https://generativelanguage.googleapis.com/v1beta/openai",
 //		APIKey:  os.Getenv("GEMINI_API_KEY"),
 //	})
 //	agent, err := harness.New(ctx, log, harness.Config{Model: model, Tools: tools, Window: 1_000_000})
 //
-// Images and thought signatures are sent, but PDFs are not. For Vertex, pass a Client that renews
-// its tokens.
+// Thought signatures are sent back. For Vertex, pass a Client that renews its tokens.
 //
 // For Claude, use the module harness/kwanthropic/v2. Anthropic's own compatible endpoint is meant only
 // for trying its models, and does not cache the conversation.
@@ -33,7 +40,7 @@
 // If the server fails or stays silent, or the connection breaks, a request is sent up to four
 // times. At a rate limit it is sent up to eight times, over two minutes or more. If text of the
 // answer has arrived, the message ends there instead, and is marked as cut off. An answer can have
-// 4 MB. Errors wrap [ErrUnavailable], [ErrTooManyTools] or [harness.ErrTooLong] where these apply.
+// 4 MiB. Errors wrap [ErrUnavailable], [ErrTooManyTools] or [harness.ErrTooLong] where these apply.
 // Each pause is lengthened at random by up to a half, so that agents do not retry in step.
 //
 // An answer is judged by [github.com/keywave-go/keywave/tool.ParseCalls]. So one with several
@@ -41,12 +48,20 @@
 //
 // Some refusals would meet every later request too, so the request is changed and sent again:
 //
-//   - All images are replaced by a text, even if the server only limits their number.
+//   - For a model without vision, all images are replaced by a text.
 //   - A short message of the assistant is put between results and a message of the user.
 //   - Reasoning that the server does not take back is left out.
 //   - Alternatives at the top of a schema move to its description.
 //   - As a last try, the ids of calls are sent as nine letters or digits, as Mistral's models
 //     demand. The log keeps the original ids.
+//
+// If the server refuses an image, those that came since the model's last answer are replaced by a
+// notice, because servers seldom say which one they mean. If that does not help, the older images are
+// replaced instead, and then both. If there are too many images, the older ones go first. If the server
+// can no longer verify some reasoning, all reasoning up to that point is left out.
+//
+// The log records these parts, so that later requests leave out the same ones at once. Later images and
+// reasoning are sent as usual, and another model or host gets all images again.
 //
 // Schemas are always completed as the doc of Tool in package tool describes. Arguments are still
 // checked against the schema of the tool.
@@ -66,6 +81,7 @@ import (
 	"time"
 
 	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/internal/omit"
 	"github.com/keywave-go/keywave/harness/session"
 )
 
@@ -153,12 +169,14 @@ func (m *model) describe(err error) string {
 // generate implements [harness.Model].
 func (m *model) generate(ctx context.Context, r harness.Request) (session.Message, error) {
 	w := workarounds(m.learned.Load())
+	var refused omit.Parts
 	for attempt := 1; ; {
-		body, err := m.request(r, w)
+		p := m.newPrompt(r, refused.Files)
+		body, err := m.request(p.Request, w)
 		if err != nil {
 			return session.Message{}, fmt.Errorf("openai: %w", err)
 		}
-		a := answer{stream: r.Stream}
+		a := answer{stream: r.Stream, leftOut: m.omissionsFor(p, w)}
 		err = m.ask(ctx, body, &a)
 		if ctx.Err() != nil {
 			return session.Message{}, context.Cause(ctx)
@@ -172,11 +190,18 @@ func (m *model) generate(ctx context.Context, r harness.Request) (session.Messag
 			a.reason, a.endCode = m.describe(err), codeOf(err)
 			return m.message(&a) // it counts as cut off
 		}
-		if next := m.workAround(err, r, w, body); next != w {
+		if next := m.workAround(err, p.Request, w, body); next != w {
 			w = next
 			continue
 		}
-		if !again && m.simpleIDsMayHelp(err, r, w, body) {
+		if !w.has(noImages) {
+			found := addRefusedImages(&refused, err, p, again)
+			if found {
+				m.notify(err, "without some images")
+				continue
+			}
+		}
+		if !again && m.simpleIDsMayHelp(err, p.Request, w, body) {
 			m.notify(err, "with simpler ids of calls")
 			w |= simpleIDs
 			continue

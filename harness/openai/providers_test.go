@@ -210,6 +210,9 @@ func TestErrorsHaveTheirCauseAndKind(t *testing.T) {
 		{whole(422, `{"detail":[{"msg":"bad","input":"my context window"}]}`), "(422): bad", nil, 0},
 		{whole(422, "`inputs` tokens + `max_new_tokens` must be <= 8"), "too long", harness.ErrTooLong, 0},
 		{whole(422, "`inputs` must have less than 8 tokens"), "too long", harness.ErrTooLong, 0},
+		{whole(500, "no user query found in messages"), "too long", harness.ErrTooLong, 0},
+		{whole(400, "To use function tools, use /v1/responses or set reasoning_effort to 'none'."), "Config.API", nil, 0},
+		{whole(404, "This model is only supported in v1/responses and not in v1/chat/completions."), "--api", nil, 0},
 		{whole(413, ""), "too long", harness.ErrTooLong, 0},
 		{whole(400, "Please reduce the length of the messages"), "too long", harness.ErrTooLong, 0},
 		{whole(400, "prompt token count of 9 exceeds the limit of 8"), "too long", harness.ErrTooLong, 0},
@@ -266,5 +269,25 @@ func TestSilenceHasALimit(t *testing.T) {
 			assert.Equal(t, strings.Repeat("Hi", int(server)), m.Text())
 			assert.ErrorContains(t, cmp.Or(err, errors.New(m.StopReason)), "has sent nothing for 5m0s")
 		})
+	}
+}
+
+func TestTheAnswerHasNoCommentaryButTheHistoryHas(t *testing.T) {
+	message := func(phase, text string) string {
+		return `{"type":"message","phase":"` + phase + `","content":[{"type":"output_text","text":"` + text + `"}]}`
+	}
+	const call = `,{"type":"function_call","call_id":"a","name":"f","arguments":"{}"}`
+	for _, tt := range []struct{ status, second, want string }{
+		{"completed", message("final_answer", "Done."), "Done."},
+		{"completed", message("final_answer", " "), "Wait.\n\n "},
+		{"completed", message("commentary", "Hm."), "Wait.\n\nHm."},
+		{"completed", message("final_answer", "Done.") + call, "Wait.\n\nDone."},
+		{"incomplete", message("final_answer", "Do"), "Wait.\n\nDo"},
+	} {
+		output := message("commentary", "Wait.") + "," + tt.second
+		s := newScript(t, Config{}, whole(200, `{"status":"`+tt.status+`","output":[`+output+`]}`))
+		assert.Equal(t, tt.want, s.step().Text())
+		s.step()
+		assert.Equal(t, 1, strings.Count(s.sent[1], "Wait."))
 	}
 }

@@ -22,6 +22,8 @@ type native struct {
 	Extra     []json.RawMessage `json:"extra_content,omitempty"`     // Gemini, for each call
 	Members   object            `json:"members,omitempty"`           // Gemini, for the message
 	Items     []object          `json:"items,omitempty"`             // Responses
+
+	LeftOut omissions `json:"leftOut,omitzero"` // is not sent
 }
 
 // restore adds the reasoning to a message of a chat.
@@ -114,7 +116,7 @@ func (a *answer) addDetail(fields map[string]any) {
 
 // native returns what the server must get back, or nil.
 func (a *answer) native(server string) json.RawMessage {
-	n := native{Reasoning: a.reasoning.String(), Members: a.members, Items: a.keptItems()}
+	n := native{Reasoning: a.reasoning.String(), Members: a.members, Items: a.keptItems(), LeftOut: a.leftOut}
 	if a.content != nil {
 		n.Content = new(a.content.String())
 	}

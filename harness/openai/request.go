@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/internal/flat"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -38,7 +39,7 @@ func (m *model) request(r harness.Request, w workarounds) ([]byte, error) {
 func (m *model) function(t *tool.Tool, w workarounds) object {
 	parameters := parametersOf(t)
 	if w.has(flatSchemas) {
-		parameters = flatten(parameters)
+		parameters = flat.Schema(parameters, "allOf", "anyOf", "oneOf", "not", "enum", "const")
 	}
 	f := object{"name": t.Name, "description": t.Description, "parameters": parameters}
 	if m.API != Responses {
@@ -133,7 +134,7 @@ func (m *model) result(r session.CallResult) object {
 // assistant returns a message of the model in the form of the API.
 func (m *model) assistant(message session.Message, w workarounds) []object {
 	var n native
-	if json.Unmarshal(message.Native, &n) != nil || n.Server != m.url.Host || w.has(noReasoning) {
+	if json.Unmarshal(message.Native, &n) != nil || n.Server != m.url.Host || w.has(noReasoning|noStaleReasoning) {
 		n = native{}
 	}
 	if m.API == Responses {

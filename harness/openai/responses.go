@@ -100,6 +100,21 @@ func (a *answer) addItems() error {
 	return nil
 }
 
+// finalAnswer returns the text of the messages that the model has marked as its answer, if any. The
+// commentary before them can say the same again, which would also spoil an answer in JSON.
+func (a *answer) finalAnswer() string {
+	var texts []string
+	for _, raw := range a.items {
+		var item struct{ Phase string }
+		_ = json.Unmarshal(raw, &item) // an odd phase counts as none
+		said := messageText(raw)
+		if item.Phase == "final_answer" && strings.TrimSpace(said) != "" {
+			texts = append(texts, said)
+		}
+	}
+	return strings.Join(texts, betweenMessages)
+}
+
 // messageText returns the text of an item, or "" if it is no message.
 func messageText(raw json.RawMessage) string {
 	var item struct {

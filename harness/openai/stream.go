@@ -32,6 +32,8 @@ type answer struct {
 	latest map[label]*call
 	usage  session.Usage
 
+	leftOut omissions // of the request
+
 	// endCode takes the place of the reason for [tool.ParseCalls], if that is the text of an error.
 	endCode string
 	refused bool // some of the text is a refusal
@@ -67,6 +69,7 @@ type chunk struct {
 	Usage        struct {
 		Input   int             `json:"prompt_tokens"`
 		Output  int             `json:"completion_tokens"`
+		Total   json.RawMessage `json:"total_tokens"`
 		Details json.RawMessage `json:"prompt_tokens_details"`
 	}
 	Error json.RawMessage
@@ -144,7 +147,8 @@ func (a *answer) add(data []byte) error {
 		a.responds = true
 	}
 	if c.Usage.Input+c.Usage.Output > 0 { // an event with an error can have it too
-		a.usage = newUsage(c.Usage.Input, c.Usage.Output, c.Usage.Details)
+		output := outputWithThinking(c.Usage.Input, c.Usage.Output, c.Usage.Total)
+		a.usage = newUsage(c.Usage.Input, output, c.Usage.Details)
 	}
 	var err error
 	switch {

@@ -29,3 +29,17 @@ func TestUsageShowsTheCacheEvenIfTheAnswerFails(t *testing.T) {
 		assert.Equal(t, want, a.usage, event)
 	}
 }
+
+func TestOutputIncludesThinking(t *testing.T) {
+	for counts, want := range map[string]int{
+		`"prompt_tokens":40,"total_tokens":120`:  80,
+		`"prompt_tokens":40,"total_tokens":50`:   10,
+		`"prompt_tokens":40,"total_tokens":0`:    10,
+		`"prompt_tokens":40,"total_tokens":"50"`: 10,
+		`"total_tokens":50`:                      10,
+	} {
+		var a answer
+		assert.NoError(t, a.add([]byte(`{"usage":{"completion_tokens":10,`+counts+`}}`)))
+		assert.Equal(t, want, a.usage.Output, counts)
+	}
+}

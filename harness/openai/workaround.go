@@ -22,6 +22,7 @@ const (
 	alternateRoles
 	noEncryption
 	noReasoning
+	noStaleReasoning // the same, but the reasoning of later answers is sent again: see [omissions]
 	flatSchemas
 	simpleIDs
 	emptyReasoning
@@ -40,20 +41,31 @@ var refusals = []struct {
 	{emptyReasoning, true, "with empty reasoning", regexp.MustCompile(
 		`(?i)reasoning_content.{0,40}(passed back|is missing)|missing .?reasoning_content`)},
 	{noEncryption, true, "without encrypted reasoning", regexp.MustCompile(`(?i)encrypted.content.*not supported`)},
-	{noReasoning, false, "without earlier reasoning", regexp.MustCompile(
+	{noStaleReasoning, false, "without earlier reasoning", regexp.MustCompile(
 		`(?i)encrypted.content|'rs_|'reasoning' item|` +
 			`(signature|data). in .(redacted_)?thinking|bound to a different conversation`)},
 	{noReasoning, true, "without earlier reasoning", regexp.MustCompile(
 		`(?i)(reasoning|reasoning_content|thought_signature)\b.{0,40}(unsupported|not (permitted|allowed))|` +
 			`(extra_forbidden|extra inputs|unknown name).{0,100}(reasoning|reasoning_content|thought_signature)\b`)},
-	{noImages, false, "without images", regexp.MustCompile(`(?i)image|\bvision|multimodal`)},
+	// This is for a model without vision. A local server can gain that under the same name.
+	{noImages, false, "without images", regexp.MustCompile(
+		`(?i)(images|image inputs?|image_url|vision) (is|are) (not|only) (supported|enabled)|` +
+			`(support|required for) image input|not support (images\s*([.,"]|$)|vision|multimodal)|` +
+			`not a (multimodal|vision)|unknown variant .image_url|at most 0 image`)},
+}
+
+// refusalIn returns the error of the server, if a change to the request may help against it. Some
+// servers refuse with 400, others with 500. The agent has a better remedy for excess length.
+func refusalIn(err error) (s *serverError, isRefusal bool) {
+	s, ok := errors.AsType[*serverError](err)
+	return s, ok && s.status != http.StatusTooManyRequests && kindOf(s) != harness.ErrTooLong
 }
 
 // workAround adds a workaround for an error to w, if there is one that changes the request that
-// was sent. Some servers refuse with 400, others with 500.
+// was sent.
 func (m *model) workAround(err error, r harness.Request, w workarounds, sent []byte) workarounds {
-	s, ok := errors.AsType[*serverError](err)
-	if !ok || s.status == http.StatusTooManyRequests || kindOf(s) == harness.ErrTooLong {
+	s, isRefusal := refusalIn(err)
+	if !isRefusal {
 		return w
 	}
 	for _, refusal := range refusals {

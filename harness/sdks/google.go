@@ -79,9 +79,9 @@ func AskGoogleModel(ctx context.Context, client *genai.Client, tools tool.Tools,
 	return converseGoogle(ctx, client, tools, model, &history)
 }
 
-// AskGoogle is [AskGoogleModel] with Gemini 2.5 Pro.
+// AskGoogle is [AskGoogleModel] with Gemini 3.8 Flash.
 func AskGoogle(ctx context.Context, client *genai.Client, tools tool.Tools, question string) (answer string, err error) {
-	return AskGoogleModel(ctx, client, tools, "gemini-2.5-pro", question)
+	return AskGoogleModel(ctx, client, tools, "gemini-3.8-flash", question)
 }
 
 // googleConfig offers the tools.

@@ -95,8 +95,8 @@ func TestLoops(t *testing.T) {
 			responses: []string{
 				`{"candidates":[{"content":{"role":"model","parts":[{"functionCall":{"id":"1","name":"add","args":{"text":"milk"}},"thoughtSignature":"c2ln"},
 					{"functionCall":{"id":"2","name":"add","args":{"text":"tea"}}}]},"finishReason":"STOP","index":0}],
-					"usageMetadata":{"promptTokenCount":120,"candidatesTokenCount":40,"totalTokenCount":160},"modelVersion":"gemini-2.5-pro"}`,
-				`{"candidates":[{"content":{"role":"model","parts":[{"text":"Done."}]},"finishReason":"STOP","index":0}],"modelVersion":"gemini-2.5-pro"}`,
+					"usageMetadata":{"promptTokenCount":120,"candidatesTokenCount":40,"totalTokenCount":160},"modelVersion":"gemini-3.8-flash"}`,
+				`{"candidates":[{"content":{"role":"model","parts":[{"text":"Done."}]},"finishReason":"STOP","index":0}],"modelVersion":"gemini-3.8-flash"}`,
 			},
 			ask: func(ctx context.Context, url string, tools tool.Tools, functions []function) (string, error) {
 				client, err := genai.NewClient(ctx, &genai.ClientConfig{APIKey: "key", Backend: genai.BackendGeminiAPI, HTTPOptions: genai.HTTPOptions{BaseURL: url}})
@@ -104,7 +104,7 @@ func TestLoops(t *testing.T) {
 					return "", err
 				}
 				if tools == nil {
-					return plainGoogle(ctx, client, functions, "gemini-2.5-pro", "Add milk and tea.")
+					return plainGoogle(ctx, client, functions, "gemini-3.8-flash", "Add milk and tea.")
 				}
 				return AskGoogle(ctx, client, tools, "Add milk and tea.")
 			},

@@ -18,6 +18,7 @@ var wordings = regexp.MustCompile(`(?i)context[_ ](length|size|window|limit|over
 	`max(imum)? (prompt|model|input|allowed input) length|prompt exceeds max length|` +
 	`input tokens exceed the configured limit|range of input length|exceeded model token limit|` +
 	`.inputs. (tokens \+ .max_new_tokens|must have less than)|` +
+	`no user query found in messages|` + // Ollama has dropped the user's message to make room
 	`reduce the length of the messages|too many total text bytes|` + sizeWordings.String())
 
 // sizeWordings are those of HTTP and Anthropic, of Gemini and OpenAI, and of Vertex and Bedrock.

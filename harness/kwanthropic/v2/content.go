@@ -1,13 +1,12 @@
 package kwanthropic
 
 import (
-	"crypto/sha256"
 	"encoding/base64"
-	"fmt"
 	"net/http"
 
 	"github.com/anthropics/anthropic-sdk-go/v2"
 
+	"github.com/keywave-go/keywave/harness/internal/omit"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -53,9 +52,6 @@ func (p *prompt) results(results []session.CallResult) (blocks []block) {
 // textOf returns the text of some blocks, in which each file is described by its type and size.
 func textOf(content ...tool.Block) string { return tool.Result{Content: content}.Text() }
 
-const leftOutNotice = " is left out: the API has rejected it or another file of this conversation, " +
-	"for example because of its size."
-
 // file converts an image or a PDF, and returns false for any other block. A file that is left out
 // becomes a text that says so.
 func (p *prompt) file(b tool.Block) (converted block, isFile bool) {
@@ -73,23 +69,11 @@ func (p *prompt) file(b tool.Block) (converted block, isFile bool) {
 	default:
 		return block{}, false
 	}
-	key := p.fileKey(b.File)
+	key := p.fileKeys.Next(b.File)
 	if p.leftOut[key] {
-		return anthropic.NewTextBlock(textOf(b) + leftOutNotice), true
+		return anthropic.NewTextBlock(omit.Notice(b)), true
 	}
 	p.newFiles = append(p.newFiles, key)
 	p.isPDF[key] = mediaType == "application/pdf"
 	return converted, true
-}
-
-// fileKey names the next file of the conversation: by a hash of its content, and by how often that
-// content has come. Its position would not do, because the agent can leave out earlier messages.
-// Nor would the hash alone: a good file that was left out beside a bad one may be sent again.
-//
-// Logs have these keys, so their form must not change.
-func (p *prompt) fileKey(f *tool.File) string {
-	sum := sha256.Sum256(f.Data)
-	content := fmt.Sprintf("%x", sum[:8])
-	p.fileCounts[content]++
-	return fmt.Sprintf("%s-%d", content, p.fileCounts[content])
 }

@@ -11,8 +11,8 @@
 //	model := kwanthropic.New(anthropic.NewClient().Messages, params)
 //	agent, err := harness.New(ctx, log, harness.Config{Model: model, Tools: tools})
 //
-// The client supplies the address, the credentials and the retries of failed requests. To use
-// Bedrock or Vertex, create the client with the SDK's option for that platform.
+// The client supplies the address and the credentials. To use Bedrock or Vertex, create the client
+// with the SDK's option for that platform.
 //
 // The model streams its text and reports how many tokens it has used: [session.Usage] says what is
 // counted. It sends PNG, JPEG, GIF and WebP images and PDFs, and describes other files by their type
@@ -45,8 +45,8 @@
 //     message that caused the refusal stays, so you may need a new session or another model.
 //   - If the answer reaches MaxTokens, its last call does not run. An answer without calls ends the
 //     turn with [harness.ErrCutOff].
-//   - If a stream fails before any text has come, the request is sent up to three more times. If
-//     it fails later, the text so far is kept, no call runs, and the turn ends with ErrCutOff.
+//   - If a stream fails after some text has come, that text is kept, no call runs, and the turn ends
+//     with ErrCutOff.
 //   - A stream counts as failed if the server sends nothing for five minutes. To change that time,
 //     give the client the SDK's option WithStreamIdleTimeout.
 //   - If the conversation is too long, the agent shortens it and asks again. The same happens if the
@@ -57,13 +57,24 @@
 //     short notice, in this and all later requests. If that does not help, the older files are
 //     replaced too. If there are too many files or PDF pages, the older ones are replaced first.
 //
+// # Outages
+//
+// After an overload, a rate limit, another server error or a failed connection, a request is sent up
+// to eight more times. The pauses add up to at most 40 seconds, unless the server asks for others with
+// Retry-After. To change the number, give the client the SDK's option WithMaxRetries.
+//
+// That option does not cover a stream that begins and then fails before any text. Such a request is
+// repeated at least three times, and until 30 seconds have passed, with at most 47 seconds of pauses.
+// If both kinds of failure alternate, the pauses can add up to three minutes.
+//
 // # Limits
 //
 // A server that keeps sending pings is not silent. To limit a whole turn, give its context a deadline.
 //
 // The params apply to every step, so a ToolChoice that forces a call never lets Claude answer.
 //
-// Anthropic refuses a tool whose schema has anyOf, oneOf or allOf at the top, and with it the whole
-// request. Leave such a tool out with [tool.Filter]. The SDK's beta features use other types, and are
-// not available here.
+// Anthropic refuses anyOf, oneOf and allOf at the top of a tool's schema, so Claude reads those in the
+// schema's description instead. Arguments are still checked against the original.
+//
+// The SDK's beta features use other types, and are not available here.
 package kwanthropic

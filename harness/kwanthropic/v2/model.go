@@ -10,8 +10,10 @@ import (
 	"strings"
 
 	"github.com/anthropics/anthropic-sdk-go/v2"
+	"github.com/anthropics/anthropic-sdk-go/v2/option"
 
 	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/internal/omit"
 	"github.com/keywave-go/keywave/harness/internal/toolong"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
@@ -29,6 +31,9 @@ import (
 // another time, set params.CacheControl, which is then sent as it is, without any further marks.
 // Older models on Bedrock refuse that field.
 func New(messages anthropic.MessageService, params anthropic.MessageNewParams) harness.Model {
+	// Later options win, so this is only a default for a client that has not chosen its retries.
+	defaults := []option.RequestOption{option.WithMaxRetries(requestRetries)}
+	messages.Options = append(defaults, messages.Options...)
 	return func(ctx context.Context, r harness.Request) (session.Message, error) {
 		e := &exchange{service: messages, params: params, request: r}
 		err := e.run(ctx)
@@ -67,8 +72,8 @@ type exchange struct {
 	params  anthropic.MessageNewParams
 	request harness.Request
 
-	prompt  *prompt   // that the API has accepted
-	leftOut omissions // what this exchange had to leave out for that
+	prompt  *prompt    // that the API has accepted
+	leftOut omit.Parts // what this exchange had to leave out for that
 
 	containerIsGone bool // the API has rejected the container of the last answer
 
@@ -130,7 +135,7 @@ func (e *exchange) begin(ctx context.Context) error {
 			e.containerIsGone = true
 			continue
 		}
-		worthRetrying := e.leftOut.extend(err, e.prompt)
+		worthRetrying := addRejected(&e.leftOut, err, e.prompt)
 		if !worthRetrying {
 			return err
 		}

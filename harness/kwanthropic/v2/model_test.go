@@ -27,7 +27,7 @@ var hello = []session.Message{{Role: session.RoleUser, Content: tool.Text("Hello
 
 func TestOddTools(t *testing.T) {
 	cases := slices.Concat(oddtools.Schemas, oddtools.Results)
-	cases = append(cases, oddtools.BrokenImage, oddtools.Alternatives.Refused(), oddtools.Tuple.Refused())
+	cases = append(cases, oddtools.BrokenImage, oddtools.Alternatives, oddtools.Tuple.Refused())
 	oddtools.Anthropic.Test(t, cases, func(_ context.Context, url string, tools tool.Tools) (string, error) {
 		return ask(t, newLog(t), newModel(url, http.DefaultClient, plain), tools)
 	})
@@ -73,7 +73,7 @@ func TestEndings(t *testing.T) {
 	}{
 		"overloaded":        {replies: []string{started + overloaded, done}, answer: "Done."},
 		"broken early":      {replies: []string{started + pieces(use("a", "read")), done}, answer: "Done."},
-		"always overloaded": {replies: slices.Repeat([]string{started + overloaded}, 4), err: "Overloaded"},
+		"always overloaded": {replies: slices.Repeat([]string{started + overloaded}, 6), err: "Overloaded"},
 		"invalid":           {replies: []string{started + invalid}, err: "No."},
 		"broken after text": {replies: []string{half + overloaded}, answer: "Half", err: "cut off", has: "Half", lacks: "tool_use"},
 		"pause": {
@@ -290,4 +290,12 @@ func TestAConversationOfAnotherProviderContinues(t *testing.T) {
 	assert.Equal(t, 1, c.thinking)
 	assert.NotContains(t, c.last(), "secret")
 	assert.Equal(t, 4, strings.Count(c.last(), `id":"call_`))
+}
+
+func TestASchemaWithoutAlternativesAtTheTopIsUnchanged(t *testing.T) {
+	const schema = `{"not":{"required":["b"]},"properties":{"a":{"anyOf":[{"type":"string"}]}},"type":"object"}`
+	c, tools := &claude{t: t}, []*tool.Tool{{Name: "t", Parameters: []byte(schema)}}
+	_, err := c.model(plain)(t.Context(), harness.Request{Messages: hello, Tools: tools, Stream: func(string) {}})
+	require.NoError(t, err)
+	assert.Contains(t, c.last(), schema)
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/anthropics/anthropic-sdk-go/v2"
 
+	"github.com/keywave-go/keywave/harness/internal/omit"
 	"github.com/keywave-go/keywave/harness/session"
 )
 
@@ -20,7 +21,7 @@ type native struct {
 	Prefix string `json:"prefix"`
 
 	// LeftOut is what the API rejected in the request for this answer.
-	LeftOut omissions `json:"leftOut,omitzero"`
+	LeftOut omit.Parts `json:"leftOut,omitzero"`
 
 	// Container is the ID of the container in which Anthropic has run code during this turn. Web
 	// search runs there too, and work that is unfinished can only continue in the same container.

@@ -14,6 +14,8 @@ import (
 	"github.com/anthropics/anthropic-sdk-go/v2/packages/param"
 
 	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/internal/flat"
+	"github.com/keywave-go/keywave/harness/internal/omit"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -25,9 +27,9 @@ type prompt struct {
 	params anthropic.MessageNewParams
 	read   hash.Hash // of the instructions, the tools and the blocks so far
 
-	unpaired   map[string]bool // see [unpairedServerCalls]
-	leftOut    map[string]bool // the keys of the files that are not sent
-	fileCounts map[string]int  // how often each content has come so far
+	unpaired map[string]bool // see [unpairedServerCalls]
+	leftOut  map[string]bool // the keys of the files that are not sent
+	fileKeys omit.Keys
 
 	// What the prompt has that the API could reject.
 	hasThinking bool
@@ -40,10 +42,10 @@ type prompt struct {
 }
 
 // newPrompt converts a request. It leaves out what the API has rejected now, or for an earlier answer.
-func newPrompt(base anthropic.MessageNewParams, r harness.Request, rejected omissions) *prompt {
+func newPrompt(base anthropic.MessageNewParams, r harness.Request, rejected omit.Parts) *prompt {
 	p := &prompt{
 		params: base, read: sha256.New(),
-		leftOut: map[string]bool{}, fileCounts: map[string]int{}, isPDF: map[string]bool{},
+		leftOut: map[string]bool{}, fileKeys: omit.Keys{}, isPDF: map[string]bool{},
 	}
 	// All agents share the slices of base, so appending must copy them.
 	p.params.Tools, p.params.Messages = slices.Clip(base.Tools), slices.Clone(base.Messages)
@@ -59,7 +61,7 @@ func newPrompt(base anthropic.MessageNewParams, r harness.Request, rejected omis
 
 	natives := make([]native, len(r.Messages))
 	firstWithThinking := 0
-	leaveOut := func(o omissions, before int) {
+	leaveOut := func(o omit.Parts, before int) {
 		for _, key := range o.Files {
 			p.leftOut[key] = true
 		}
@@ -99,8 +101,10 @@ func newPrompt(base anthropic.MessageNewParams, r harness.Request, rejected omis
 }
 
 func toolParam(t *tool.Tool) anthropic.ToolUnionParam {
+	// The API refuses only these. Changing any other schema would cost stored logs their thinking.
+	parameters := flat.Schema(t.Parameters, "allOf", "anyOf", "oneOf")
 	// The SDK's own type for a schema would reorder its properties.
-	schema := param.Override[anthropic.ToolInputSchemaParam](t.Parameters)
+	schema := param.Override[anthropic.ToolInputSchemaParam](parameters)
 	described := &anthropic.ToolParam{Name: t.Name, InputSchema: schema}
 	if t.Description != "" {
 		described.Description = anthropic.String(t.Description)

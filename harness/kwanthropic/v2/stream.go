@@ -24,16 +24,27 @@ type part struct {
 	malformed map[string]string
 }
 
-// streamRetries is how often a request is repeated after its stream has failed. The SDK repeats a
-// request that fails before its stream begins, but not this, even if the error is "overloaded".
-const streamRetries = 3
+// An overload often lasts some seconds, and should not end a turn.
+const (
+	// requestRetries is how often the SDK repeats a request that fails before its stream begins. Its
+	// pauses then add up to between 30 and 40 seconds.
+	requestRetries = 8
+
+	// The SDK does not repeat a request whose stream has failed, even if the error is "overloaded".
+	// receive does, until it has reached both of these. A higher count alone would also multiply the
+	// minutes that a silent stream takes.
+	streamRetries  = 3
+	streamPatience = 30 * time.Second
+)
 
 // receive sends a request, and passes the text of the response to show as it comes. If the stream
 // breaks, it returns what has come so far together with the error.
 func receive(ctx context.Context, service anthropic.MessageService, params anthropic.MessageNewParams, show func(string)) (*part, error) {
+	start := time.Now()
 	for retries := 0; ; retries++ {
 		p, mayRepeat, err := receiveOnce(ctx, service, params, show)
-		if !mayRepeat || retries == streamRetries {
+		hasTriedEnough := retries >= streamRetries && time.Since(start) >= streamPatience
+		if !mayRepeat || hasTriedEnough {
 			return p, err
 		}
 		pause := time.Second << retries

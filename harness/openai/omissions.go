@@ -1,0 +1,133 @@
+package openai
+
+import (
+	"encoding/json"
+	"regexp"
+	"slices"
+
+	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/internal/omit"
+	"github.com/keywave-go/keywave/harness/session"
+	"github.com/keywave-go/keywave/tool"
+)
+
+// omissions are what was left out of the request for an answer. They are part of its [native], and
+// apply only to the same model at the same server, because another may accept those parts.
+type omissions struct {
+	Model string `json:"model"`
+	omit.Parts
+}
+
+// A prompt is the agent's request without the parts that the server has refused.
+type prompt struct {
+	harness.Request
+
+	keys          omit.Keys
+	refusedBefore map[string]int // by the key of an image: the last message that records its refusal
+
+	olderImages []string // those that are sent, before the model's last answer
+	newImages   []string // and after it
+	toRecord    []string // the images that the next answer must record as left out
+}
+
+// newPrompt leaves out the images that the server has just refused, and all that it has refused
+// for earlier answers.
+func (m *model) newPrompt(r harness.Request, refused []string) *prompt {
+	p := &prompt{Request: r, keys: omit.Keys{}, refusedBefore: map[string]int{}}
+	firstWithReasoning := 0
+	for i, message := range r.Messages {
+		stored := m.omissionsOf(message)
+		for _, key := range stored.Files {
+			p.refusedBefore[key] = i
+		}
+		if stored.Thinking {
+			firstWithReasoning = i
+		}
+	}
+	for _, key := range refused {
+		p.refusedBefore[key] = len(r.Messages)
+	}
+
+	p.Messages = slices.Clone(r.Messages) // the originals belong to the log
+	for i := range p.Messages {
+		message := &p.Messages[i]
+		if i < firstWithReasoning {
+			message.Native = nil
+		}
+		if message.Role == session.RoleAssistant {
+			p.olderImages = append(p.olderImages, p.newImages...)
+			p.newImages = nil
+			continue
+		}
+		message.Content = p.withoutRefused(message.Content, i)
+		message.Results = slices.Clone(message.Results)
+		for j, result := range message.Results {
+			message.Results[j].Content = p.withoutRefused(result.Content, i)
+		}
+	}
+	return p
+}
+
+// omissionsOf returns what a message records as refused by this model.
+func (m *model) omissionsOf(message session.Message) omit.Parts {
+	var n native
+	err := json.Unmarshal(message.Native, &n)
+	if err != nil || n.Server != m.url.Host || n.LeftOut.Model != m.Model {
+		return omit.Parts{}
+	}
+	return n.LeftOut.Parts
+}
+
+// withoutRefused returns content of message i, with a notice in place of each refused image.
+func (p *prompt) withoutRefused(content []tool.Block, i int) []tool.Block {
+	content = slices.Clone(content)
+	for j, b := range content {
+		if !isImage(b) {
+			continue
+		}
+		// A record says nothing about later images. After a cut, an equal one can get the same key.
+		key := p.keys.Next(b.File)
+		if i >= p.refusedBefore[key] {
+			p.newImages = append(p.newImages, key)
+			continue
+		}
+		content[j] = tool.Block{Text: omit.Notice(b)}
+
+		// A cut removes old answers but keeps the user's files, so every answer must record those.
+		isJustRefused := p.refusedBefore[key] == len(p.Messages)
+		if isJustRefused || p.Messages[i].Role == session.RoleUser {
+			p.toRecord = append(p.toRecord, key)
+		}
+	}
+	return content
+}
+
+// omissionsFor returns what the answer to a prompt must record.
+func (m *model) omissionsFor(p *prompt, w workarounds) omissions {
+	parts := omit.Parts{Files: p.toRecord, Thinking: w.has(noStaleReasoning)}
+	if len(parts.Files) == 0 && !parts.Thinking {
+		return omissions{}
+	}
+	return omissions{Model: m.Model, Parts: parts}
+}
+
+var (
+	aboutImages     = regexp.MustCompile(`(?i)image|\bvision|multimodal`)
+	aboutImageCount = regexp.MustCompile(`(?i)(many|number of)[ -](\w+ )?image|\d images|image count|too much media|` +
+		`(at most|more than|up to|only|only supports?) (\d+|one|a single) image`)
+)
+
+// addRefusedImages adds the images that err may be about, and reports whether there were any. They
+// stay out for good. So while a retry may still help, only a limit on their number counts.
+func addRefusedImages(refused *omit.Parts, err error, sent *prompt, mayRetry bool) bool {
+	s, isRefusal := refusalIn(err)
+	switch {
+	case !isRefusal:
+		return false
+	case s.says(aboutImageCount):
+		return refused.MakeRoom(sent.olderImages, sent.newImages)
+	case aboutImages.Match(s.body) && !mayRetry:
+		return refused.Suspect(sent.olderImages, sent.newImages)
+	}
+	return false
+}
