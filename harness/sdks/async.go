@@ -63,22 +63,24 @@ type news struct {
 
 // start starts the calls of a message, and returns the news so far.
 func (c asyncChat) start(ctx context.Context, running *openCalls, calls []tool.Call) (n news, err error) {
-	var unwanted []string
+	var cancels []tool.Call
 	for _, call := range calls {
 		switch {
 		case call.Name == "wait": // the Async would know no such tool
 			n.waits = append(n.waits, call)
 		case call.Name == cancelName: // in the Async, it could queue after the call that it should stop
-			ids, answer := running.readCancel(call)
-			unwanted = append(unwanted, ids...)
-			n.finished = append(n.finished, answer)
+			cancels = append(cancels, call)
 		case c.tools.Lookup(call.Name) == nil: // Anthropic refuses to hear that such a call is running
 			n.finished = append(n.finished, failed(call, "There is no such tool."))
 		default:
 			n.calls = append(n.calls, call)
 		}
 	}
-	n.cancelled = running.cancel(unwanted)
+	cancelled, answer := running.cancel(cancels)
+	n.cancelled = cancelled
+	for _, call := range cancels {
+		n.finished = append(n.finished, tool.Finished{Call: call, Result: answer})
+	}
 	return n, running.start(n.calls)
 }
 

@@ -15,7 +15,8 @@ import (
 const (
 	cancelName        = "cancel_calls"
 	cancelDescription = "Cancel calls that are running or queued. A queued call can start as soon as the one " +
-		"before it is cancelled, so name all unwanted calls at once. Read their results before you replace them."
+		"before it is cancelled, so name all unwanted calls at once. Make new calls in a later message, " +
+		"or they may be skipped too."
 	cancelSchema = `{"type":"object","properties":{"ids":{"type":"array","items":{"type":"string"}}},"required":["ids"]}`
 )
 
@@ -39,34 +40,51 @@ func (o *openCalls) wait(ctx context.Context, calls ...tool.Call) []tool.Finishe
 	return finished
 }
 
-// cancel cancels the calls with these IDs, and returns them. It begins with the latest, or a deploy
-// could start between the cancel of its build and its own.
-func (o *openCalls) cancel(ids []string) (cancelled []tool.Call) {
+// cancel carries out all requests of one message to the cancel tool. It returns the cancelled calls,
+// and the answer to each request.
+func (o *openCalls) cancel(requests []tool.Call) (cancelled []tool.Call, answer tool.Result) {
+	ids, mistake := o.readIDs(requests)
+	var cancelledIDs []string
+	// The latest call comes first, or a deploy could start between the cancel of its build and its own.
 	for _, call := range slices.Backward(o.calls) {
-		if slices.Contains(ids, call.ID) {
-			o.async.Cancel(call.ID, errors.New("you have cancelled it"))
+		isNamed := slices.Contains(ids, call.ID)
+		if !isNamed && mistake != nil {
+			break // the model may have meant this call, and cancelling an earlier one could let it start
+		}
+		if isNamed {
+			o.async.Cancel(call.ID, fmt.Errorf("you have cancelled %s", call.ID))
 			cancelled = append(cancelled, call)
+			cancelledIDs = append(cancelledIDs, call.ID)
 		}
 	}
-	return cancelled
+	if mistake == nil {
+		return cancelled, tool.Text("The result of each call says whether it was stopped in time.")
+	}
+	rest := o.calls[:len(o.calls)-len(cancelled)]
+	answer = tool.Text(fmt.Sprintf("Only the calls in %q were cancelled: %v. %s", cancelledIDs, mistake, listOpen(rest)))
+	answer.IsError = true
+	return cancelled, answer
 }
 
-// readCancel returns the IDs that a call of the cancel tool names, and the answer to that call.
-func (o *openCalls) readCancel(call tool.Call) (ids []string, answer tool.Finished) {
-	var in struct {
-		IDs []string `json:"ids"`
+// readIDs returns the IDs that the requests name, and the last mistake in them, if any.
+func (o *openCalls) readIDs(requests []tool.Call) (ids []string, mistake error) {
+	for _, request := range requests {
+		var in struct {
+			IDs []string `json:"ids"`
+		}
+		err := json.Unmarshal([]byte(request.Arguments), &in)
+		if err != nil || len(in.IDs) == 0 || request.CutOff {
+			mistake = errors.New(`"ids" must be a complete list of IDs`)
+			continue
+		}
+		ids = append(ids, in.IDs...)
 	}
-	err := json.Unmarshal([]byte(call.Arguments), &in)
-	if err != nil || len(in.IDs) == 0 || call.CutOff {
-		return nil, failed(call, `This has cancelled nothing, because it needs a whole list in "ids". `+listOpen(o.calls))
-	}
-	const accepted = "The result of each call says whether it was stopped in time."
-	for _, id := range in.IDs {
+	for _, id := range ids {
 		if !slices.ContainsFunc(o.calls, hasID(id)) {
-			return in.IDs, failed(call, fmt.Sprintf("No open call has the ID %.100q. %s", id, accepted))
+			mistake = fmt.Errorf("no open call has the ID %.100q", id)
 		}
 	}
-	return in.IDs, tool.Finished{Call: call, Result: tool.Text(accepted)}
+	return ids, mistake
 }
 
 func hasID(id string) func(tool.Call) bool {

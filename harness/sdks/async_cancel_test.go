@@ -49,15 +49,16 @@ func stoppable(t *testing.T, started *[]string) asyncChat {
 }
 
 func TestTheModelCancelsWhatTheUserDoesNotWant(t *testing.T) {
-	const both = `22s .*cancelled it(?s:.*)22s .*cancelled it`
+	const both = `22s .*you have cancelled(?s:.*)22s .*you have cancelled`
 	for _, tt := range []struct{ cancels, results, started string }{
-		{`2:cancel_calls:{"ids":["d"]}`, `22s .*not run.*cancelled it.*\n5m0s build done`, "build"},
+		{`2:cancel_calls:{"ids":["d"]}`, `22s .*not run.*you have cancelled.*\n5m0s build done`, "build"},
 		{`2:cancel_calls:{"ids":["b","d"]}`, both, "build"},
 		{`2:cancel_calls:{"ids":["b"]} 3:cancel_calls:{"ids":["d"]}`, both, "build"},
 		{`2:cancel_calls:{"ids":["d"]} 3:cancel_calls:{"ids":["b"]} 4:wait`, both, "build"},
-		{`2:cancel_calls:{"ids":["x","d"]}`, `22s No open call has the ID "x"`, "build"},
-		{`2:cancel_calls:{"ids":["d",7]}`, `22s This has cancelled nothing.*\nID b.*\nID d`, "build deploy"},
-		{`2:cancel_calls`, `22s This has cancelled nothing`, "build deploy"},
+		{`2:cancel_calls:{"ids":["x","d"]}`, `22s Only the calls in \["d"\].*the ID "x".*\nID b.*\n22s`, "build"},
+		{`2:cancel_calls:{"ids":["b","D"]}`, `(?s)22s Only the calls in \[\].*5m0s build done`, "build deploy"},
+		{`2:cancel_calls:{"ids":["d",7]}`, `22s Only the calls in \[\].*\nID b.*\nID d`, "build deploy"},
+		{`2:cancel_calls`, `22s Only the calls in \[\]`, "build deploy"},
 	} {
 		forBothLoops(t, func(t *testing.T, provider oddtools.Provider, host asyncHost) {
 			var started, requests []string
@@ -74,7 +75,7 @@ func TestTheModelCancelsWhatTheUserDoesNotWant(t *testing.T) {
 			for _, told := range []string{"Do not deploy.", "ID b", "ID d", cancelDescription} {
 				assert.Contains(t, requests[1], told)
 			}
-			assert.Contains(t, requests[2], "cancelled ", "the outcome comes with the next request")
+			assert.Contains(t, requests[2], " cancelled", "the outcome comes with the next request")
 			assert.Regexp(t, tt.results, strings.Join(model.FinalResults, "\n"))
 			assert.Equal(t, strings.Fields(tt.started), started, tt.cancels)
 		})
@@ -88,7 +89,7 @@ func TestTheLatestCallIsCancelledFirst(t *testing.T) {
 		running, err := chat.open(t.Context())
 		require.NoError(t, err)
 		build, deploy := tool.Call{ID: "b", Name: "build"}, tool.Call{ID: "d", Name: "deploy"}
-		require.NoError(t, running.start([]tool.Call{build, deploy, {ID: "t", Name: "test"}}))
+		require.NoError(t, running.start([]tool.Call{{ID: "t", Name: "test"}, build, deploy}))
 		unsent, err := chat.start(t.Context(), running, []tool.Call{
 			{Name: cancelName, Arguments: `{"ids":["b"]}`},
 			{Name: cancelName, Arguments: `{"ids":["d"]}`},

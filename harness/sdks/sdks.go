@@ -65,12 +65,16 @@
 // ends with an error.
 //
 // What the user writes goes out with the next request, unless that only continues a turn that Anthropic
-// has paused. It stops nothing by itself: queued calls keep starting until the model cancels them.
-// With OpenAI, there is no next request while a call of a tool that is not listed as slow is open. So
-// list every tool that the user may want to stop.
+// has paused. It stops nothing by itself: until the model has read it and cancels them, queued calls
+// keep starting, and so do those of the response that was under way.
+//
+// With OpenAI, there is no next request while a call of a tool that is not listed as slow is open. One
+// quick read that waits for a deploy then keeps the user from stopping that deploy. So also list as slow
+// every tool whose calls can conflict with slow ones. Eight calls of the listed tools can run at once.
 //
 // Such a loop returns only when every call has ended. If a request fails, the running and queued calls
 // first finish, and their results are added to the history. Cancel the context to stop them instead.
+// To outlast an outage, raise the retries of your client, or repeat the request in your copy.
 // The loops are tested only against mocks that follow the providers' documentation: no live provider
 // was asked.
 package sdks
