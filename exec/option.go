@@ -80,7 +80,7 @@ func GracePeriod(d time.Duration) Option {
 // the same [Domain].
 //
 // Nested calls need no In. They are in the domain of their outer call, and may claim only what that
-// call holds.
+// call holds, unless it has [plan.Call.MakesCalls].
 //
 // Nested calls can be given another domain, for example for a sub-agent with resources of its own.
 // They then queue in that domain, and are not kept apart from the calls in the first domain. If the

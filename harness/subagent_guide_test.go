@@ -16,7 +16,7 @@ import (
 
 // This file checks what SERVICES.md says about sub-agents.
 
-type errand struct{ Customer, Order, Text string }
+type errand struct{ Order, Text string }
 
 // askModel stands for the model of a sub-agent.
 func askModel(context.Context, string) []tool.Call { return []tool.Call{refundOf("1")} }
@@ -26,8 +26,9 @@ func delegatingTools(t *testing.T) *tool.Set {
 	delegate, err := tool.New(tool.Spec[errand, string]{
 		Name:       "delegate",
 		MakesCalls: true,
-		Classify: func(in errand) (plan.Call, error) { // errands for different customers can overlap
-			return plan.Writes("orders/"+in.Order, "customers/"+in.Customer), nil
+		ClassifyContext: func(ctx context.Context, in errand) (plan.Call, error) {
+			customer, err := customerOf(ctx, in.Order) // errands for different customers can overlap
+			return plan.Writes("orders/"+in.Order, "customers/"+customer), err
 		},
 		Run: func(ctx context.Context, in errand) (string, error) {
 			calls := askModel(ctx, in.Text)
@@ -50,7 +51,7 @@ func summarize(results []tool.Result) (text string) {
 func TestASubAgentThatAsksDelaysOnlyItsTenant(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		pipeline, tools, domain := askingPipeline(), delegatingTools(t), exec.NewDomain()
-		calls := []tool.Call{{Name: "delegate", Arguments: `{"Customer":"7","Order":"1","Text":"Refund order 1."}`}}
+		calls := []tool.Call{{Name: "delegate", Arguments: `{"Order":"1","Text":"Refund order 1."}`}}
 		done := make(chan string, 3)
 		request := func(u user) {
 			u.session = new(tool.Session)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -81,6 +82,7 @@ func newProject(t *testing.T, dispatch dispatcher, subAgentsClaim bool) *project
 	// DECLARING.md shows these two.
 	review := tool.Spec[task, string]{
 		Name:       "review",
+		ReadOnly:   true, // or SkipDependents would skip later edits after a failed review
 		MakesCalls: true,
 		Classify:   func(task) (plan.Call, error) { return plan.ReadsTree("workspace"), nil },
 		Run:        runAgent,
@@ -88,7 +90,7 @@ func newProject(t *testing.T, dispatch dispatcher, subAgentsClaim bool) *project
 	work := tool.Spec[task, string]{
 		Name:       "work",
 		MakesCalls: true,
-		Classify:   func(in task) (plan.Call, error) { return plan.WritesTree("workspace/" + in.Folder), nil },
+		Classify:   func(in task) (plan.Call, error) { return plan.WritesTree(path.Join("workspace", in.Folder)), nil },
 		Run:        runAgent,
 	}
 	folder := []rules.Use{{Key: "workspace", Of: "Folder"}}
@@ -260,4 +262,18 @@ func TestE23TheClaimsOfASubAgentAreNeitherHeldNorEnforced(t *testing.T) {
 		assert.Equal(t, []string{"a: 1s", "a: 1s"}, <-results)
 		assert.Equal(t, time.Hour, time.Since(start), "the workers overlap")
 	})
+}
+
+func TestTheTutorialsSubAgentsWithOddCalls(t *testing.T) {
+	p := newProject(t, (*project).withRun, true)
+	edit := task{Tool: "edit", Folder: "a"}
+	for _, folder := range []string{"", ".", "./a", "a/"} {
+		classes, _ := tool.Classify(p.tools, callsFor([]task{{Tool: "work", Folder: folder}, edit}))
+		assert.True(t, plan.Conflict(classes[0], classes[1]), folder)
+	}
+	pipeline := &tool.Pipeline{SkipDependents: true}
+	results, err := pipeline.Run(t.Context(), p.tools, callsFor([]task{{Tool: "review", Inner: "broken"}, edit}))
+	require.NoError(t, err)
+	assert.True(t, results[0].IsError)
+	assert.False(t, results[1].IsError)
 }

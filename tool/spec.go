@@ -112,7 +112,7 @@ type Spec[In, Out any] struct {
 
 	// ReadOnly says that no call of the tool changes anything. It matters only to
 	// [Pipeline.SkipDependents], which otherwise assumes that a call makes a change if it cannot be
-	// classified.
+	// classified, or if it has MakesCalls.
 	ReadOnly bool
 
 	// Run does the work of a call, and is also called its body. It must return soon after ctx is

@@ -14,7 +14,8 @@ import (
 )
 
 // A Func says what a call uses. It is called more than once for a call, and must be quick and safe
-// for concurrent use. If it returns an error or panics, the call runs alone.
+// for concurrent use. If it returns an error or panics, the call runs alone, and without
+// MakesCalls. So for a sub-agent, return plan.Call{MakesCalls: true} instead of an error.
 type Func func(arguments json.RawMessage) (plan.Call, error)
 
 // A ContextFunc is a [Func] that gets the context of the call and may be slow, for example because

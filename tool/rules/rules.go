@@ -65,6 +65,7 @@ type Paths interface {
 }
 
 // Classify returns a function that classifies the calls of a tool. It is made for [tool.Spec].Classify.
+// For a rule with MakesCalls, set that in the Spec too, so that it also applies after an error.
 func (r Rules) Classify(tool string, paths Paths) func(arguments json.RawMessage) (plan.Call, error) {
 	rule, found := r.Find(tool)
 	return func(arguments json.RawMessage) (plan.Call, error) {

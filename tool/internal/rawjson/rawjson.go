@@ -23,7 +23,7 @@ const maxValues = 1_000_000
 const maxDepth = 1000
 
 // ErrTooDeep is the error of [Check] for arguments with too many levels.
-var ErrTooDeep = fmt.Errorf("the arguments are nested more than %d levels deep", maxDepth)
+var ErrTooDeep = fmt.Errorf("the arguments have exceeded max depth: they have more than %d levels", maxDepth)
 
 // Lenient makes a decoder accept what [Check] refuses later.
 var Lenient = []jsontext.Options{jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)}
