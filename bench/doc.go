@@ -1,10 +1,16 @@
-// Package bench says what has happened to the tool calls of recorded sessions, and what the rolling pool and keywave would have
-// made of them. Command keywave replay prints it:
+// Package bench compares keywave's schedulers with the rolling pool, which runs reads together and
+// every write alone. It simulates the calls in virtual time, so it runs no tools and needs no model.
+//
+// Use [Compare] if you know the claims and durations of your calls, or have written a scheduler (a
+// [plan.Admission]). It returns how long your messages take with that scheduler and with the pool. Its
+// example is a whole program that reads a provider's responses and a rules file, and prints a table.
+//
+// Use [Replay] for recorded sessions, which package bench/transcript reads. It reports where
+// conflicting calls have overlapped, and how long the same calls would have taken with the pool and
+// with [plan.NewKeyed]. The command prints that report:
 //
 //	keywave replay --html page.html ~/.codex/sessions
 //
-// [Compare] runs any admission beside the rolling pool. Its example is a whole program that reads
-// a provider's responses and a rules file, and prints a table.
-//
-// Package bench/peers measures keywave beside other ways to run calls at the same time.
+// Module bench/peers compares keywave with errgroup and other executors in real time. README.md, in
+// the directory of this package, has all figures and their methods.
 package bench

@@ -1,12 +1,12 @@
-// Package transcript reads the logs of coding agents, and what other hosts have saved: which tool calls
-// a model has asked for in one message, and when they ran.
+// Package transcript reads tool calls from the logs of coding agents, and from conversations that
+// other hosts have saved. It reports which calls came in one message, and when they ran.
 //
 //	log, err := transcript.Read("session.jsonl")
 //	for _, message := range log.Messages {
 //		…
 //	}
 //
-// It finds out by itself which agent has written a log:
+// It recognizes the logs of these agents by their content:
 //
 //	claude-code  ~/.claude/projects/**/*.jsonl
 //	codex        ~/.codex/sessions/**/*.jsonl, or the output of codex exec --json
@@ -18,18 +18,24 @@
 //	pi           ~/.pi/agent/sessions/**/*.jsonl
 //	qwen         ~/.qwen/projects/*/chats/*.jsonl
 //
-// Any other file can have responses, conversations or requests of OpenAI, Anthropic, Gemini or Bedrock,
-// also within records of the host's own. Their agent is "provider", and they have no times.
+// Any other file can contain responses, conversations or requests in the format of OpenAI, Anthropic,
+// Gemini or Bedrock. They can also be nested in records of the host's own. Such messages have the agent
+// "provider", and no times. Reading fails if the file does not show which calls belong to one message,
+// or which messages are repeats.
 //
-//   - Items of the Responses API are one message until the next result. So if a host has saved each
-//     result right behind its call, every call counts as a message of its own.
-//   - A message that requests repeat is returned each time. The IDs of its calls get a suffix, so that
-//     they are equal in copies and only there. Unless an ID is random, a copy is known by the user's
-//     texts and the calls before it. Two users with equal ones then count as one, in a log of requests
-//     or in two files. And a request in another file counts again if it has trimmed them.
-//   - A file that does not show which calls were one message, or which messages are repeats, is an
-//     error.
+// With OpenAI's Responses API, all calls up to the next result count as one message. So if a host has
+// saved each result directly after its call, every call counts as a message of its own.
 //
-// It does not read the histories of frameworks, or traces. What looks like a call in such a form is
-// counted in [Log].Unread. That goes by names such as "tool_call", so it can miss calls under other names.
+// The histories of frameworks and traces are not supported. [Log].Unread counts what looks like a call
+// in such a file. It goes by names such as "tool_call", so it can miss calls under other names.
+//
+// # Repeated messages
+//
+// Each request repeats the earlier messages of its conversation, and every copy is returned. So that you
+// can recognize copies, the IDs of calls get a suffix that makes them equal only in copies of one message.
+//
+// A random ID identifies its call. With other IDs, such as counters, a message is identified by the
+// user's texts and the calls that come before it. That can go wrong in two ways. If two conversations
+// begin with the same texts and calls, and are in a log of requests or in two files, those messages count
+// as copies. And if a request in another file has dropped its oldest messages, the rest count as new.
 package transcript

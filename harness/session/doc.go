@@ -1,11 +1,11 @@
-// Package session keeps the log of an agent's session: what the agent was told, what the model said, and what became of each
-// call. Everything else follows from the log: the conversation for the next request, the picture of a running session, and
-// what is left to do after a crash.
+// Package session keeps the log of an agent's session: what the agent was told, what the model said,
+// and what became of each call. Everything else is derived from the log: the conversation for
+// the next request, the display of a running session, and what is left to do after a crash.
 //
 //	log, err := session.Open("log.jsonl")
 //	agent, err := harness.New(ctx, log, harness.Config{Model: model, Tools: tools})
 //
-// Package harness writes the log. Anybody can read it meanwhile:
+// Package harness writes the log. Other goroutines and processes can read it at the same time:
 //
 //	var view session.View
 //	for event, err := range session.Follow(ctx, "log.jsonl") {
@@ -16,15 +16,18 @@
 //
 // # A call in the log
 //
+// Each event has a type and an address. For example, 1.2.3 is the third call in the second step of the
+// first turn. A call produces these events:
+//
 //	responded  1.2                   the model's message, with its calls
-//	waiting    1.2.3                 for another call, an approval or a permit; as often as that changes
+//	waiting    1.2.3                 for another call, an approval or a limit; repeated if the reason changes
 //	started    1.2.3                 saved before the body runs
-//	called     1.2.3.1               the body has made a call, which goes the same way
+//	called     1.2.3.1               the body has made a nested call, which has events of its own
 //	progressed 1.2.3                 how far it has got, in words; only some tools say so
 //	settled    1.2.3                 the whole result; saved before the result is committed
 //	committed  1.2.3                 in the model's order; has only what a review or a budget has changed
 //
-// A call whose body did not run has no started. Its result says why.
+// A call whose body did not run has no "started" event. Its result says why.
 //
 // A call that waits for a late approval is first committed with the code PENDING. That result is a
 // placeholder, and the only one that is ever replaced:
@@ -34,10 +37,10 @@
 //	committed  1.2.3                 so that unrelated later calls can be committed
 //	paused     1.2                   from here on, the question outlives the process
 //	resumed    1.2                   saved before anything runs; the placeholders are gone
-//	answered   1.2.3                 and on as above
+//	answered   1.2.3                 the call then continues as above
 //
-// An external call goes the same way. Its asked is saved before the call is handed out, and has
-// "external". It has no body, so it needs no started.
+// An external call has the same events. Its "asked" event has the member "external", and is saved before
+// the call is handed out. The call has no body, so it needs no "started" event.
 //
 // Releases without late approvals cannot read a log in which a step was resumed.
 //
@@ -49,7 +52,8 @@
 //	{"seq":1,"writer":1,"time":"2026-01-02T03:04:05.678Z","type":"created","format":"keywave-session/2"}
 //	{"seq":2,"writer":1,"time":"2026-01-02T03:04:06.789Z","type":"told","message":{"role":"user","content":[{"text":"Hi!"}]}}
 //
-// Readers must ignore types and members that they do not know. Some questions need no program:
+// Readers must ignore types and members that they do not know. Ordinary tools can query a log. This
+// command lists the calls that have failed:
 //
 //	jq -r 'select(.type == "settled" and .result.isError) | .at' log.jsonl
 //
@@ -58,10 +62,11 @@
 // # Version 1
 //
 // A log of version 1 begins with a record of the type session/start. Every function that reads a
-// log, from a file or a [Store], translates its records. There is no command to run.
+// log, from a file or a [Store], translates its records. There is no migration to run. The table
+// shows the old types on the left, and the events that they become on the right:
 //
 //	session/start                  created
-//	turn/start, step/start         requested, behind the messages that it delivers
+//	turn/start, step/start         requested, after the messages that it delivers
 //	user/message                   told, unless it only delivers the notes of a result
 //	assistant/message              responded
 //	approval/ask, approval/answer  waiting and asked, answered
@@ -71,20 +76,22 @@
 //	tool/settle, tool/result       settled, committed; codes get their present names
 //	turn/cancel, turn/end          cancelled, ended
 //	step/end                       nothing: the next event implies it
-//	a type of a host               that type behind "v1/", with its data as Text
+//	a type of a host               that type with the prefix "v1/", with its data as Text
 //
-// Notes of results reach the model with the next request, whenever a host of version 1 sent them.
+// The notes of a result are placed in the request after that result, no matter when the host of
+// version 1 sent them.
 //
 // To continue such a log, events of version 2 are appended, and the old records stay as they are.
 // Earlier releases cannot read both in one file, so [Open] first copies it to log.jsonl.v1.
 //
 // # Damage
 //
-// What happens to a file depends on its first line that is not whole:
+// What happens to a damaged file depends on where its first broken line is:
 //
-//	the beginning of a last line    is replaced by the next write: it was never saved
-//	what may be of the last write   is left out, with a [Notice]; Open copies it to log.jsonl.damaged
-//	anything before that            gives [ErrFormat] with the line, and the file stays as it is
+//   - An unfinished last line was never reported as saved, so the next write replaces it.
+//   - If the damage may lie within the last write, that part is left out, and there is a [Notice].
+//     Open copies it to log.jsonl.damaged.
+//   - Any earlier damage gives an [ErrFormat] that names the line, and the file is not changed.
 //
 // Events have no checksum, so a changed letter in a text is not noticed. A byte order mark, CRLF,
 // empty lines and a missing last line feed do no harm. A log in UTF-16 can be read, but not

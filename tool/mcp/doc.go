@@ -7,20 +7,23 @@
 //	defer client.Close()
 //	err = client.Ready(ctx) // says which servers are not connected; the tools of the others are there
 //
-// In the [tool.Set], the tool edit_file of the server files is called files__edit_file. A change of
-// tools that a server announces before it answers a call is in the Set when that call returns. The
-// call waits up to 5 seconds for the list, and not for a server that announces changes without end.
-// A server on go-sdk announces a change some milliseconds late, so a quick answer can come first.
+// In the [tool.Set], the tool edit_file of the server files is called files__edit_file.
 //
-// The model reads the content of a result. It also reads the structured result, as far as the content
-// lacks its values. So if the content shows the same data in another format, such as rounded
-// numbers, the model gets both. Long base64 in a structured result is left out.
+// A call can change the tools of its server. If the server announces that before it answers, the Set is
+// up to date when the call returns. The call waits up to 5 seconds for the new list, but does not wait
+// for a server that keeps announcing changes. A server built on go-sdk makes its announcement some
+// milliseconds late, so a quick call can return before the Set has changed.
+//
+// An MCP result has content, and can also have a structured result. The model reads the content, and also
+// the structured result unless its values are already in the content. So if the content shows the same
+// data in another form, such as rounded numbers, the model gets both. Long members that the content
+// repeats are left out of a structured result, and so is long base64.
 //
 // # Which calls overlap
 //
-// Servers do not say which of their calls can run at the same time, so their operator declares it.
-// A tool without a rule runs alone. [KnownRules] are built in. Rules for other servers stand in the
-// same file, in the member keywave, which MCP clients ignore:
+// Servers do not say which of their calls can run at the same time, so you declare that in rules. A tool
+// without a rule runs alone. The rules for some servers are built in: see [KnownRules]. For any other,
+// add the member "keywave" to its entry in the configuration. Other MCP clients ignore that member.
 //
 //	{"mcpServers": {
 //	  "files": {"command": "npx", "args": ["-y", "@modelcontextprotocol/server-filesystem", "/home/me/src"]},
@@ -30,15 +33,16 @@
 //	  "wiki":  {"url": "https://wiki.example.com/mcp", "keywave": {"trustHints": true, "timeout": "30m"}}
 //	}}
 //
-// Package tool/rules describes rules, and [Server] the other members. The paths in calls are those of this machine, and links are
-// followed.
+// Package tool/rules describes rules, and [Server] the other members. Paths in calls are taken to be
+// on this machine, and symbolic links are followed.
 //
 // To wait for other clients of a server, including keywave mcp, set [Server.Scope] and run the calls
 // in a domain of package exec/machine.
 //
 // # Configurations
 //
-// [ReadConfigIn] reads the files of these clients, in UTF-8 or UTF-16:
+// [ReadConfigIn] reads the files of these clients, in UTF-8 or UTF-16. It replaces their variables, and
+// honours the settings that turn servers and tools off:
 //
 //	client           variables                      turned off by
 //	Claude           ${X}, ${X:-default}            permissions.deny, disabledMcpjsonServers,
@@ -50,15 +54,15 @@
 //	Codex (TOML)     env_vars, env_http_headers,    enabled_tools, disabled_tools
 //	                 bearer_token_env_var
 //
-// "disabled": true and "enabled": false turn a server off everywhere. A tool that is off does not
-// get into the Set. A member of an entry that is not followed gets a warning.
+// "disabled": true and "enabled": false turn a server off in all these formats. A tool that is turned
+// off is not added to the Set. You get a warning for each member of an entry that keywave ignores.
 //
-// Only the named file counts, and with .mcp.json or .claude.json also the .claude/settings files of
-// the project and the user. What was turned off in a client's menus, by an administrator or for a
-// single agent does not count.
+// Only the named file is read. For .mcp.json and .claude.json, so are the .claude/settings files of the
+// project and the user. So a tool stays on if it was turned off only in a client's menus, by an
+// administrator, or for a single agent.
 //
-// ${input:api-key} is the variable API_KEY, or else the input's default. $X is replaced only in a
-// file of Gemini CLI, such as one in a folder .gemini.
+// ${input:api-key} is replaced by the environment variable API_KEY, or else by the input's default. $X
+// without braces is replaced only in a file of Gemini CLI, such as one in a folder .gemini.
 //
 // In an envFile, a quoted value that begins like C:\a, .\a or \\host keeps all its backslashes. In
 // other double quotes, \n, \r\n, \\, \$ and quotes are escapes, and other backslashes stay. Unlike in
@@ -66,20 +70,20 @@
 //
 // # Servers that fail
 //
-// A connection begins with initialize, which old servers need. After HTTP 400, 404 or 405, SSE is
-// tried, and if initialize is refused, server/discover. If a server has lost the session, a new one
-// begins and gets the calls that the old one has refused.
+// The Client begins with the request initialize, which old servers need. If the server refuses that, it
+// tries server/discover. After the HTTP status 400, 404 or 405, it tries the older SSE transport. If a
+// server has lost its session, the Client opens a new one, and sends the refused calls again.
 //
 // If the process of a server ends, the Client starts it again after a pause. Until then, calls of
-// its tools fail. A call that can have run is never repeated: if the connection ends meanwhile, its
+// its tools fail. A call that may have run is never repeated: if the connection ends meanwhile, its
 // result says that it may have had an effect. If a result is too large, only its call fails.
 // MCP.md in harness/cmd/keywave has the limits.
 //
-// If a server answers input_required, the Client repeats the call. If its list of tools does not
-// end, the tools named so far are used, and [Server.Log] gets a warning. That is the case after ten
-// pages without a new tool, or at the limit for tools.
+// If a server answers input_required, the Client repeats the call. If a server's list of tools does
+// not end, the Client stops after ten pages without a new tool, or at the limit on tools. It uses the
+// tools that it has by then, and [Server.Log] gets a warning.
 //
-// A server can go on with a call after a cancel, a timeout or a lost connection. Set
+// A server can keep working on a call after a cancel, a timeout or a lost connection. Set
 // [Server.CancelWait], so that the next call does not overlap the rest of it.
 //
 // # What a server gets
@@ -89,9 +93,9 @@
 //
 //	"env": {"GITHUB_TOKEN": "${GITHUB_TOKEN}"}
 //
-// The tools and [Client.Instructions] of a server are used, not its resources and prompts. It can
-// ask for [Server.Roots], and for nothing else. There is no login in a browser: a server on the web
-// gets its token in headers.
+// The Client uses a server's tools and [Client.Instructions], but not its resources and prompts. A
+// server can ask for [Server.Roots], and for nothing else. There is no login in a browser, so pass the
+// token for a remote server in a header:
 //
 //	"headers": {"Authorization": "Bearer ${TOKEN}"}
 package mcp
