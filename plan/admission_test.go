@@ -218,32 +218,49 @@ func TestBlockedNamesTheCallAndTheReason(t *testing.T) {
 	}
 }
 
-var wavesSeed = sha3.SumSHAKE256(nil, 16384)
-
 func FuzzWaves(f *testing.F) {
-	f.Add(wavesSeed)
+	for i := range byte(100) {
+		f.Add(sha3.SumSHAKE256([]byte{i}, 16384))
+	}
 	f.Fuzz(rapid.MakeFuzz(plantest.Property(plan.NewWaves, plantest.Like(plantest.NewWaves))))
 }
 
-// counting counts the calls that an Admission has started.
+// counting counts the events that only some histories have.
 type counting struct {
 	plan.Admission
-	started *int
+	calls  []plan.Call
+	events map[string]int
 }
 
-func (a counting) Start(i int, c plan.Call) bool {
-	*a.started++
-	return a.Admission.Start(i, c)
+func (c *counting) Submit(calls ...plan.Call) {
+	c.calls = append(c.calls, calls...)
+	c.Admission.Submit(calls...)
+}
+
+func (c *counting) Start(i int, call plan.Call) bool {
+	started := c.Admission.Start(i, call)
+	if started && call.Exclusive() != c.calls[i].Exclusive() {
+		c.events["changed claims"]++
+	}
+	return started
+}
+
+func (c *counting) Wait(i int) {
+	c.events["waits"]++
+	c.Admission.Wait(i)
 }
 
 // Rapid skips an input that ends before the property does, and the fuzzer would not say so.
-func TestTheSeedOfFuzzWavesIsAWholeHistory(t *testing.T) {
-	started, finished := 0, false
-	property := plantest.Property(func() plan.Admission { return counting{plan.NewWaves(), &started} })
-	t.Run("seed", func(t *testing.T) {
-		rapid.MakeFuzz(property)(t, wavesSeed)
-		finished = true
-	})
-	assert.True(t, finished)
-	assert.Greater(t, started, 5) // the seed gives another history where an int has 32 bits
+func TestTheSeedsOfFuzzWavesAreWholeHistoriesOfEveryKind(t *testing.T) {
+	events := map[string]int{}
+	property := plantest.Property(func() plan.Admission { return &counting{Admission: plan.NewWaves(), events: events} })
+	for i := range byte(100) {
+		t.Run("seed", func(t *testing.T) {
+			rapid.MakeFuzz(property)(t, sha3.SumSHAKE256([]byte{i}, 16384))
+			events["whole"]++
+		})
+	}
+	assert.Greater(t, events["whole"], 70)
+	assert.Positive(t, events["changed claims"])
+	assert.Positive(t, events["waits"])
 }

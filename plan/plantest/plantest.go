@@ -45,12 +45,15 @@ func Like(open func() plan.Admission) Option {
 // Property returns what [Test] checks, for example to fuzz it:
 //
 //	func FuzzMyAdmission(f *testing.F) {
-//		f.Add(sha3.SumSHAKE256(nil, 16384)) // A history needs this many random bytes.
+//		for i := range byte(100) {
+//			f.Add(sha3.SumSHAKE256([]byte{i}, 16384)) // A history needs this many random bytes.
+//		}
 //		f.Fuzz(rapid.MakeFuzz(plantest.Property(NewMyAdmission)))
 //	}
 //
-// Without such a seed, nearly all inputs end before the first call. Keep the fuzzer from spending
-// its time on shortening inputs:
+// Without such seeds, nearly all inputs end before the first call. One seed is not enough, because
+// its first bytes decide whether claims change and calls wait for approvals, and the fuzzer seldom
+// changes those. Keep the fuzzer from spending its time on shortening inputs:
 //
 //	go test -fuzz FuzzMyAdmission -fuzztime 1m -fuzzminimizetime 1x
 func Property(open func() plan.Admission, opts ...Option) func(*rapid.T) {

@@ -98,10 +98,10 @@ func judgesScripts(root *keys.Root) func(*rapid.T) {
 
 func TestGeneratedScripts(t *testing.T) { rapid.Check(t, judgesScripts(newRoot(t))) }
 
-var scriptSeed = sha3.SumSHAKE256(nil, 4096)
-
 func FuzzGeneratedScripts(f *testing.F) {
-	f.Add(scriptSeed)
+	for i := range byte(100) {
+		f.Add(sha3.SumSHAKE256([]byte{i}, 4096))
+	}
 	f.Fuzz(rapid.MakeFuzz(judgesScripts(newRoot(f))))
 }
 
@@ -109,7 +109,7 @@ func FuzzGeneratedScripts(f *testing.F) {
 func TestTheSeedOfTheFuzzerIsAWholeScript(t *testing.T) {
 	finished := false
 	t.Run("seed", func(t *testing.T) {
-		rapid.MakeFuzz(judgesScripts(newRoot(t)))(t, scriptSeed)
+		rapid.MakeFuzz(judgesScripts(newRoot(t)))(t, sha3.SumSHAKE256([]byte{0}, 4096))
 		finished = true
 	})
 	assert.True(t, finished)

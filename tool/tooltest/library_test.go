@@ -221,7 +221,9 @@ func FuzzLibrary(f *testing.F) {
 		planted = hiddenWrite
 	}
 	world, tools := terse.setUp(seeded(1), planted)
-	f.Add(sha3.SumSHAKE256(nil, 4096))
+	for i := range byte(100) {
+		f.Add(sha3.SumSHAKE256([]byte{i}, 4096))
+	}
 	f.Fuzz(rapid.MakeFuzz(tooltest.Property(f, world, tools)))
 }
 
@@ -231,7 +233,7 @@ func TestTheSeedOfTheFuzzerIsAWholeMessage(t *testing.T) {
 	property := tooltest.Property(t, world, tools)
 	finished := false
 	t.Run("seed", func(t *testing.T) {
-		rapid.MakeFuzz(property)(t, sha3.SumSHAKE256(nil, 4096))
+		rapid.MakeFuzz(property)(t, sha3.SumSHAKE256([]byte{0}, 4096))
 		finished = true
 	})
 	assert.True(t, finished)

@@ -120,7 +120,9 @@ func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, e
 // Property returns a test of one random message, as in the last step of [Check], for go test -fuzz:
 //
 //	func FuzzNotes(f *testing.F) {
-//		f.Add(sha3.SumSHAKE256(nil, 4096)) // rapid needs enough random bytes for a message
+//		for i := range byte(100) {
+//			f.Add(sha3.SumSHAKE256([]byte{i}, 4096)) // rapid needs enough random bytes for a message
+//		}
 //		f.Fuzz(rapid.MakeFuzz(tooltest.Property(f, world, notesTools)))
 //	}
 //

@@ -56,7 +56,7 @@ func TestTheSeedOfTheFuzzerIsAWholeMessage(t *testing.T) {
 	property := tooltest.Property(t, world, (*shop).tools)
 	finished := false
 	t.Run("seed", func(t *testing.T) {
-		rapid.MakeFuzz(property)(t, sha3.SumSHAKE256(nil, 4096))
+		rapid.MakeFuzz(property)(t, sha3.SumSHAKE256([]byte{0}, 4096))
 		finished = true
 	})
 	assert.True(t, finished)

@@ -28,6 +28,8 @@ func TestDeclarations(t *testing.T) {
 }
 
 func FuzzDeclarations(f *testing.F) {
-	f.Add(sha3.SumSHAKE256(nil, 4096)) // rapid needs enough random bytes for a message
+	for i := range byte(100) {
+		f.Add(sha3.SumSHAKE256([]byte{i}, 4096)) // rapid needs enough random bytes for a message
+	}
 	f.Fuzz(rapid.MakeFuzz(tooltest.Property(f, world, (*shop).tools)))
 }
