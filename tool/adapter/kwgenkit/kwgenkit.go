@@ -17,8 +17,10 @@
 //
 // Genkit shows a tool no id, so it can mix up the results of calls with equal names and arguments.
 // The adapter corrects that before the next request to the model. It cannot do so in the streamed
-// chunk with the results, in a message that was interrupted, or among results that your middleware has
-// changed. The effects have the right order. The adapter only moves results, and keeps such changes.
+// chunk with the results, or in a message that was interrupted. The effects have the right order.
+//
+// The adapter only moves results, so it keeps what your middleware has changed in them. A hook that
+// changes a result must keep its Metadata, by which the adapter tells those of equal calls apart.
 //
 // Some of the middleware that comes with newer versions of Genkit does not work with the adapter.
 // The README of package adapter lists it.
@@ -159,5 +161,5 @@ func (t tool) RunJSON(ctx context.Context, input json.RawMessage, cb func(contex
 	if isResult(err) {
 		c.output, err = json.Marshal(ai.MultipartToolResponse{Output: err.Error()})
 	}
-	return c.output, err
+	return m.markedOutput(c), err
 }

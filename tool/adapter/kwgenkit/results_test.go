@@ -1,6 +1,7 @@
 package kwgenkit
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -36,7 +37,7 @@ func TestResultsAreMovedButNeverReplaced(t *testing.T) {
 			part.Metadata = map[string]any{"of": output}
 			results.Content = append(results.Content, part)
 		}
-		m.sortResults(&ai.ModelRequest{Messages: []*ai.Message{results}})
+		m.sortResults(&ai.ModelRequest{Messages: []*ai.Message{{}, results, ai.NewUserTextMessage("from a hook")}})
 
 		var got []string
 		for _, p := range results.Content {
@@ -44,5 +45,31 @@ func TestResultsAreMovedButNeverReplaced(t *testing.T) {
 			assert.Equal(t, p.ToolResponse.Output, p.Metadata["of"])
 		}
 		assert.Equal(t, strings.Fields(tt.want), got)
+	}
+}
+
+// This does what Genkit 1.12 does with metadata. Version 1.4 ignores it, and has no hooks.
+func TestMaskedResultsOfEqualCallsAreToldApart(t *testing.T) {
+	m, results := new(message), &ai.Message{Role: ai.RoleTool}
+	for _, id := range []string{"a", "b"} {
+		output := fmt.Appendf(nil, `{"output":"%s secret","metadata":{"own":true}}`, id)
+		c := &call{Call: adapter.Call{ID: id, Name: "read"}, request: &ai.ToolRequest{Ref: id}, output: output}
+		m.calls = append(m.calls, c)
+		assert.Equal(t, id == "b", strings.Contains(string(m.markedOutput(c)), markKey), "only with an equal call")
+	}
+	for i, c := range m.calls {
+		var swapped struct {
+			Output   string
+			Metadata map[string]any
+		}
+		assert.NoError(t, json.Unmarshal(m.markedOutput(m.calls[1-i]), &swapped))
+		part := ai.NewToolResponsePart(&ai.ToolResponse{Name: "read", Ref: c.ID, Output: swapped.Output[:1]})
+		part.Metadata = swapped.Metadata
+		results.Content = append(results.Content, part)
+	}
+	m.sortResults(&ai.ModelRequest{Messages: []*ai.Message{{}, results}})
+	for _, p := range results.Content {
+		assert.Equal(t, p.ToolResponse.Ref, p.ToolResponse.Output)
+		assert.Equal(t, map[string]any{"own": true}, p.Metadata)
 	}
 }
