@@ -72,9 +72,10 @@ func (c cutter) dropBulkyFiles() (session.Cut, bool) {
 func (c cutter) dropMoreFiles() (session.Cut, bool) {
 	long := c.longMessages()
 	old := c.withFiles(long.answered)
-	hasBegun := len(c.withOldFilesBack()) < len(c.now.Messages)
-	needsRoom := len(long.unanswered)+len(long.current) > 0
-	if c.guessing || !hasBegun || !needsRoom || len(old) == 0 {
+	hasDroppedFiles := !maps.Equal(c.withOldFilesBack(), c.now.Messages) // beyond the cut in the log
+	// A message that the model has answered in this turn has fitted, so it is not the cause.
+	needsRoom := len(long.unanswered) > 0 || len(long.current) > long.currentAnswered
+	if c.guessing || !hasDroppedFiles || !needsRoom || len(old) == 0 {
 		return c.now, false
 	}
 	return c.clipping(olderHalf(old)), true

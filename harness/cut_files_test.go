@@ -241,3 +241,16 @@ func TestOldAttachmentsDoNotMultiplyTheRequestsForAnOversizedMessage(t *testing.
 	}
 	assert.LessOrEqual(t, refusalsAfter(8), refusalsAfter(0)*5/2)
 }
+
+func TestAHugeResultDoesNotCostTheLastOldAttachment(t *testing.T) {
+	p := &provider{window: 20_000, refusal: harness.ErrTooLong, answer: reads(0)}
+	agent := p.agent(t, session.OpenMemory(), 0)
+	for n := 1; n <= 9; n++ {
+		if n == 9 {
+			p.answer = reads(9, page{Text: 45_000})
+		}
+		_, err := agent.Ask(t.Context(), "look", photo(n, 6000))
+		require.NoError(t, err)
+	}
+	assert.Subset(t, photosIn(p.last), []int{7, 8, 9})
+}

@@ -18,6 +18,8 @@ type longMessages struct {
 	answered   []*session.UserMessage // of earlier turns
 	unanswered []*session.UserMessage // of earlier turns; the model has not answered since
 	current    []*session.UserMessage // of the current turn
+
+	currentAnswered int // how many of the current ones the model has answered
 }
 
 func (c cutter) longMessages() (long longMessages) {
@@ -39,6 +41,7 @@ func (c cutter) longMessages() (long longMessages) {
 			if s.Message != nil && !cutOffAtOnce(*s.Message) {
 				long.answered = append(long.answered, long.unanswered...)
 				long.unanswered = nil
+				long.currentAnswered = len(long.current)
 			}
 			add(t, refusals(s.Calls))
 		}

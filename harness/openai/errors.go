@@ -129,9 +129,10 @@ var (
 	refusedCall  = regexp.MustCompile(`tool_use_failed`)
 	badSchema    = regexp.MustCompile(`(?i)invalid schema|invalid_function_parameters`)
 	unknownModel = regexp.MustCompile(`model_not_found`)
-	wrongAPI     = regexp.MustCompile(`(?i)(use|only supported (in|by)) (the )?(/?v1/responses|responses API)`)
-	notFound     = regexp.MustCompile(`(?i)not.?found|not exist|(invalid|unknown) .*url|cannot post|404|^\s*$`)
-	manyTools    = regexp.MustCompile(`(?i)tools'?\s*: (array too long|maximum number)|too many (tools|functions)|` +
+	wrongAPI     = regexp.MustCompile(`(?i)(use|only supported (in|by)) (the )?(/?v1/responses|responses API)|` +
+		`chatCompletion operation does not work with the specified model`)
+	notFound  = regexp.MustCompile(`(?i)not.?found|not exist|(invalid|unknown) .*url|cannot post|404|^\s*$`)
+	manyTools = regexp.MustCompile(`(?i)tools'?\s*: (array too long|maximum number)|too many (tools|functions)|` +
 		`maximum tools|(at most|more than|maximum of) \d+ (tools|function)`)
 )
 

@@ -2,7 +2,6 @@ package openai
 
 import (
 	"encoding/json"
-	"regexp"
 	"slices"
 
 	"github.com/keywave-go/keywave/harness"
@@ -27,13 +26,17 @@ type prompt struct {
 
 	olderImages []string // those that are sent, before the model's last answer
 	newImages   []string // and after it
-	toRecord    []string // the images that the next answer must record as left out
+
+	// The next answer records both of these. A cut removes old answers but keeps the user's files,
+	// so a refusal of those would be forgotten if only one answer had it.
+	justRefused  []string
+	stillRefused []string // the user's images that earlier answers have recorded
 }
 
 // newPrompt leaves out the images that the server has just refused, and all that it has refused
 // for earlier answers.
 func (m *model) newPrompt(r harness.Request, refused []string) *prompt {
-	p := &prompt{Request: r, keys: omit.Keys{}, refusedBefore: map[string]int{}}
+	p := &prompt{Request: r, keys: omit.Keys{}, refusedBefore: map[string]int{}, justRefused: refused}
 	firstWithReasoning := 0
 	for i, message := range r.Messages {
 		stored := m.omissionsOf(message)
@@ -89,14 +92,14 @@ func (p *prompt) withoutRefused(content []tool.Block, i int) []tool.Block {
 		key := p.keys.Next(b.File)
 		if i >= p.refusedBefore[key] {
 			p.newImages = append(p.newImages, key)
+			// For the same reason, no answer after this image may repeat the record of a copy.
+			isCopy := func(other string) bool { return omit.SameContent(key, other) }
+			p.stillRefused = slices.DeleteFunc(p.stillRefused, isCopy)
 			continue
 		}
 		content[j] = tool.Block{Text: omit.Notice(b)}
-
-		// A cut removes old answers but keeps the user's files, so every answer must record those.
-		isJustRefused := p.refusedBefore[key] == len(p.Messages)
-		if isJustRefused || p.Messages[i].Role == session.RoleUser {
-			p.toRecord = append(p.toRecord, key)
+		if p.Messages[i].Role == session.RoleUser && !slices.Contains(p.justRefused, key) {
+			p.stillRefused = append(p.stillRefused, key)
 		}
 	}
 	return content
@@ -104,30 +107,9 @@ func (p *prompt) withoutRefused(content []tool.Block, i int) []tool.Block {
 
 // omissionsFor returns what the answer to a prompt must record.
 func (m *model) omissionsFor(p *prompt, w workarounds) omissions {
-	parts := omit.Parts{Files: p.toRecord, Thinking: w.has(noStaleReasoning)}
+	parts := omit.Parts{Files: slices.Concat(p.stillRefused, p.justRefused), Thinking: w.has(noStaleReasoning)}
 	if len(parts.Files) == 0 && !parts.Thinking {
 		return omissions{}
 	}
 	return omissions{Model: m.Model, Parts: parts}
-}
-
-var (
-	aboutImages     = regexp.MustCompile(`(?i)image|\bvision|multimodal`)
-	aboutImageCount = regexp.MustCompile(`(?i)(many|number of)[ -](\w+ )?image|\d images|image count|too much media|` +
-		`(at most|more than|up to|only|only supports?) (\d+|one|a single) image`)
-)
-
-// addRefusedImages adds the images that err may be about, and reports whether there were any. They
-// stay out for good. So while a retry may still help, only a limit on their number counts.
-func addRefusedImages(refused *omit.Parts, err error, sent *prompt, mayRetry bool) bool {
-	s, isRefusal := refusalIn(err)
-	switch {
-	case !isRefusal:
-		return false
-	case s.says(aboutImageCount):
-		return refused.MakeRoom(sent.olderImages, sent.newImages)
-	case aboutImages.Match(s.body) && !mayRetry:
-		return refused.Suspect(sent.olderImages, sent.newImages)
-	}
-	return false
 }

@@ -110,13 +110,15 @@ func TestOnlyRefusedImagesStayOut(t *testing.T) {
 	}{
 		{"X", "a X b cX c", "a:1 a:2 ab:1 ab:2 abc:1", 400, []string{
 			damaged,
+			"Animated GIF images are not supported",
 			"You uploaded an unsupported image.",
 			"The image you provided requires 47628 patches after processing, exceeding the limit of 30000.",
 			"This model does not support images larger than 8000 pixels.",
 		}},
-		{"X", "a X b", "a:1 a:5 ab:1", 500, []string{"Failed to load image or audio file"}},
+		{"X", "a X b", "a:1 a:2 ab:1", 500, []string{"Failed to load image or audio file", "image: unknown format"}},
 		{"...", "a b c d efg", "a:1 ab:1 c:2 cd:1 cd:3", 400, []string{
 			"Exceeded maximum number of images (2) allowed in the request.",
+			"Exceeded limit on max data-uri per request: 2",
 			"At most 2 image(s) may be provided in one request.",
 			"Request contains 3 images, exceeding the maximum of 2 allowed per request",
 		}},
@@ -160,6 +162,8 @@ func TestAModelThatGainsVisionGetsAllImages(t *testing.T) {
 		"image input is not supported", "image_url is only supported by certain models.",
 		"m is not a multimodal model", "No endpoints found that support image input",
 		"Model does not support images. Please use a model that does.", "unknown variant `image_url`",
+		"Vision add-on is not loaded, but images were provided for processing",
+		"Received multimodal data but multimodal processing is not enabled",
 		"this model is missing data required for image input", "At most 0 image(s) may be provided",
 	} {
 		s := newPickyServer(t, ".", wording)
@@ -167,6 +171,26 @@ func TestAModelThatGainsVisionGetsAllImages(t *testing.T) {
 		s.refuses = ""
 		assert.Equal(t, "abc:1", s.turns("c"), wording)
 	}
+}
+
+func TestAnOutageCostsImagesForOneStepOnly(t *testing.T) {
+	for status, wording := range map[int]string{500: "Image processing is unavailable", 503: "Cannot load images now"} {
+		s := newPickyServer(t, "b", wording)
+		s.status = status
+		assert.Equal(t, "a:1 :2", s.turns("a b"))
+		s.refuses = ""
+		assert.Equal(t, "abc:1", s.turns("c"))
+	}
+}
+
+func TestImagesThatWereNotTheCauseAreNotRecorded(t *testing.T) {
+	refusal := whole(400, "The call of make_image has a bad id.")
+	s := newScript(t, Config{API: Chat}, events(pieceEvent(0, "a", "f", "{}"), stop), refusal, refusal, refusal, events(saysHi, stop))
+	s.Messages = []session.Message{{Role: session.RoleUser, Content: imagesOf("a")}}
+	s.step()
+	assert.Empty(t, s.step().Native)
+	s.step()
+	assert.Contains(t, s.sent[5], "image_url")
 }
 
 func TestRefusalsStillFitAfterACut(t *testing.T) {
@@ -182,6 +206,10 @@ func TestRefusalsStillFitAfterACut(t *testing.T) {
 	second := answer(user("X"), answer(user("X")), user("a"))
 	answer(user("Xa"), second, user("b"))
 	assert.Equal(t, "ab:1", s.outcome(), "the answer that first recorded X is gone")
+
+	refusing := answer(user("aX"))
+	answer(user(""), refusing, user("a"), answer(user("aX"), refusing, user("a")), user("b"))
+	assert.Equal(t, "ab:1", s.outcome(), "the user has sent a again, and its first copy is gone")
 
 	result := func(letters string) session.Message {
 		return session.Message{Role: session.RoleTool, Results: []session.CallResult{{Content: imagesOf(letters)}}}

@@ -48,7 +48,7 @@
 //
 // Some refusals would meet every later request too, so the request is changed and sent again:
 //
-//   - For a model without vision, all images are replaced by a text.
+//   - For a model without vision, or a server that fails at images, all are replaced by a text.
 //   - A short message of the assistant is put between results and a message of the user.
 //   - Reasoning that the server does not take back is left out.
 //   - Alternatives at the top of a schema move to its description.
@@ -194,12 +194,9 @@ func (m *model) generate(ctx context.Context, r harness.Request) (session.Messag
 			w = next
 			continue
 		}
-		if !w.has(noImages) {
-			found := addRefusedImages(&refused, err, p, again)
-			if found {
-				m.notify(err, "without some images")
-				continue
-			}
+		hasFewerImages := m.leaveOutImages(err, p, &refused, &w)
+		if hasFewerImages {
+			continue
 		}
 		if !again && m.simpleIDsMayHelp(err, p.Request, w, body) {
 			m.notify(err, "with simpler ids of calls")

@@ -213,6 +213,7 @@ func TestErrorsHaveTheirCauseAndKind(t *testing.T) {
 		{whole(500, "no user query found in messages"), "too long", harness.ErrTooLong, 0},
 		{whole(400, "To use function tools, use /v1/responses or set reasoning_effort to 'none'."), "Config.API", nil, 0},
 		{whole(404, "This model is only supported in v1/responses and not in v1/chat/completions."), "--api", nil, 0},
+		{whole(400, "The chatCompletion operation does not work with the specified model, m."), "--api", nil, 0},
 		{whole(413, ""), "too long", harness.ErrTooLong, 0},
 		{whole(400, "Please reduce the length of the messages"), "too long", harness.ErrTooLong, 0},
 		{whole(400, "prompt token count of 9 exceeds the limit of 8"), "too long", harness.ErrTooLong, 0},

@@ -47,11 +47,6 @@ var refusals = []struct {
 	{noReasoning, true, "without earlier reasoning", regexp.MustCompile(
 		`(?i)(reasoning|reasoning_content|thought_signature)\b.{0,40}(unsupported|not (permitted|allowed))|` +
 			`(extra_forbidden|extra inputs|unknown name).{0,100}(reasoning|reasoning_content|thought_signature)\b`)},
-	// This is for a model without vision. A local server can gain that under the same name.
-	{noImages, false, "without images", regexp.MustCompile(
-		`(?i)(images|image inputs?|image_url|vision) (is|are) (not|only) (supported|enabled)|` +
-			`(support|required for) image input|not support (images\s*([.,"]|$)|vision|multimodal)|` +
-			`not a (multimodal|vision)|unknown variant .image_url|at most 0 image`)},
 }
 
 // refusalIn returns the error of the server, if a change to the request may help against it. Some

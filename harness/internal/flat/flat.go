@@ -36,7 +36,27 @@ func Schema(schema json.RawMessage, keywords ...string) json.RawMessage {
 	_ = json.Unmarshal(s.take("description"), &text)
 	description, _ := json.Marshal(strings.TrimSpace(text + " Must satisfy " + string(rules.encode())))
 	s.take("properties")
-	return append(s, member{"description", description}, member{"properties", properties.encode()}).encode()
+	s = append(s, member{"description", description}, member{"properties", properties.encode()})
+	return keepTargets(s, rules)
+}
+
+// keepTargets encodes a schema that has lost the rules. Generators refer from one alternative to a
+// part of another, so in that case the rules also become a definition, which such references then use.
+func keepTargets(s, rules members) json.RawMessage {
+	const name = "originalTopLevel"
+	var pairs []string
+	for _, rule := range rules {
+		pairs = append(pairs, `"#/`+rule.name+`/`, `"#/$defs/`+name+`/`+rule.name+`/`)
+	}
+	redirect := strings.NewReplacer(pairs...).Replace
+	plain := s.encode()
+	if redirect(string(plain)) == string(plain) {
+		return plain
+	}
+	definitions := membersOf(s.take("$defs"))
+	definitions.add(name, rules.encode())
+	s.add("$defs", definitions.encode())
+	return json.RawMessage(redirect(string(s.encode())))
 }
 
 // members is a JSON object that keeps its order, because models write arguments in that order.

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/keywave-go/keywave/tool"
 )
@@ -64,6 +65,12 @@ func (k Keys) Next(f *tool.File) string {
 	content := fmt.Sprintf("%x", sum[:8])
 	k[content]++
 	return fmt.Sprintf("%s-%d", content, k[content])
+}
+
+// SameContent reports whether two keys name copies of one file.
+func SameContent(a, b string) bool {
+	content, _, _ := strings.Cut(a, "-")
+	return strings.HasPrefix(b, content+"-")
 }
 
 // Notice returns what the model reads in place of a file. Claude's stored thinking is bound to this

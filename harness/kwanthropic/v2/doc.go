@@ -61,7 +61,8 @@
 //
 // After an overload, a rate limit, another server error or a failed connection, a request is sent up
 // to eight more times. The pauses add up to at most 40 seconds, unless the server asks for others with
-// Retry-After. To change the number, give the client the SDK's option WithMaxRetries.
+// Retry-After, which the SDK obeys each time, however long they are. To change the number of retries,
+// give the client the SDK's option WithMaxRetries.
 //
 // That option does not cover a stream that begins and then fails before any text. Such a request is
 // repeated at least three times, and until 30 seconds have passed, with at most 47 seconds of pauses.

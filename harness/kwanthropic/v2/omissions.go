@@ -36,7 +36,8 @@ func addRejected(o *omit.Parts, err error, sent *prompt) bool {
 	case aboutFileCount.MatchString(reason):
 		return o.MakeRoom(sent.olderFiles, sent.newFiles)
 	}
-	// The API has accepted the older files before, so a new one is the likely cause.
+	// The API has accepted the older files before, so a new one is the likely cause. Unlike with
+	// Suspect, the new ones do not come back, which saves a request if both kinds are rejected.
 	suspects := sent.newFiles
 	if len(suspects) == 0 {
 		suspects = sent.olderFiles
