@@ -25,6 +25,7 @@ const (
 type openCalls struct {
 	async *tool.Async
 	calls []tool.Call // in the model's order
+	ended []string    // the IDs of the turn's other calls; to cancel one of those is no mistake
 }
 
 func (o *openCalls) start(calls []tool.Call) error {
@@ -36,6 +37,7 @@ func (o *openCalls) wait(ctx context.Context, calls ...tool.Call) []tool.Finishe
 	finished := o.async.Wait(ctx, calls...)
 	for _, f := range finished {
 		o.calls = slices.DeleteFunc(o.calls, hasID(f.Call.ID))
+		o.ended = append(o.ended, f.Call.ID)
 	}
 	return finished
 }
@@ -61,7 +63,8 @@ func (o *openCalls) cancel(requests []tool.Call) (cancelled []tool.Call, answer 
 		return cancelled, tool.Text("The result of each call says whether it was stopped in time.")
 	}
 	rest := o.calls[:len(o.calls)-len(cancelled)]
-	answer = tool.Text(fmt.Sprintf("Only the calls in %q were cancelled: %v. %s", cancelledIDs, mistake, listOpen(rest)))
+	const format = "Only the calls in %q were told to stop, because %v. Try again for any others that should be cancelled. %s"
+	answer = tool.Text(fmt.Sprintf(format, cancelledIDs, mistake, listOpen(rest)))
 	answer.IsError = true
 	return cancelled, answer
 }
@@ -80,7 +83,7 @@ func (o *openCalls) readIDs(requests []tool.Call) (ids []string, mistake error) 
 		ids = append(ids, in.IDs...)
 	}
 	for _, id := range ids {
-		if !slices.ContainsFunc(o.calls, hasID(id)) {
+		if !slices.ContainsFunc(o.calls, hasID(id)) && !slices.Contains(o.ended, id) {
 			mistake = fmt.Errorf("no open call has the ID %.100q", id)
 		}
 	}
@@ -96,7 +99,7 @@ func listOpen(calls []tool.Call) string {
 	if len(calls) == 0 {
 		return "No call is open."
 	}
-	lines := []string{"These calls are running or queued:"}
+	lines := []string{"These calls are still open:"}
 	for _, call := range calls {
 		lines = append(lines, fmt.Sprintf("ID %s: %s %.200q", call.ID, call.Name, call.Arguments))
 	}

@@ -124,3 +124,11 @@ func TestAStoppedTurnDoesNotCallItsCallsOpen(t *testing.T) {
 		time.Sleep(time.Hour)
 	})
 }
+
+func TestTheIDOfAFinishedCallDoesNotVoidACancel(t *testing.T) {
+	forBothLoops(t, func(t *testing.T, provider oddtools.Provider, host asyncHost) {
+		model := provider.Script(t, "w:weather b:build d:deploy c:crawl", `1:cancel_calls:{"ids":["w","d"]}`)
+		require.NoError(t, host(t, oddtools.Client(model), release(t))(t.Context(), "Go."))
+		assert.Contains(t, strings.Join(model.FinalResults, "\n"), "deploy was not run")
+	})
+}

@@ -124,7 +124,7 @@ func TestAWaitEndsAtItsLimitOrAtOnceIfNothingRuns(t *testing.T) {
 	forBothLoops(t, func(t *testing.T, provider oddtools.Provider, host asyncHost) {
 		model := provider.Script(t, "1:wait", "c:crawl 2:wait")
 		require.NoError(t, host(t, oddtools.Client(model), release(t))(t.Context(), "Go."))
-		const timedOut = "10m0s The wait has timed out. These calls are running or queued:\nID c: crawl \"{}\""
+		const timedOut = "10m0s The wait has timed out. These calls are still open:\nID c: crawl \"{}\""
 		want := []string{"0s The wait has ended.", timedOut, "1h0m0s crawl done"}
 		assert.Equal(t, want, model.FinalResults)
 	})

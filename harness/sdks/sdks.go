@@ -57,7 +57,7 @@
 //	}
 //
 // Add your policy to that pipeline. For a sub-agent, leave the pipeline out, so that it keeps its
-// caller's. To share a domain, change asyncChat.open.
+// caller's, and set SkipDependents there. To share a domain, change asyncChat.open.
 //
 // The loops give the model two more tools, wait and cancel_calls, and answer those themselves, without
 // the pipeline. They return an error if one of your tools has such a name, or if call IDs are empty or
