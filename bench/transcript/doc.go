@@ -26,7 +26,7 @@
 // With OpenAI's Responses API, all calls up to the next result count as one message. So if a host has
 // saved each result directly after its call, every call counts as a message of its own.
 //
-// The histories of frameworks and traces are not supported. [Log].Unread counts what looks like a call
+// Traces and the histories of frameworks are not supported. [Log].Unread counts what looks like a call
 // in such a file. It goes by names such as "tool_call", so it can miss calls under other names.
 //
 // # Repeated messages

@@ -56,6 +56,9 @@ func Like(open func() plan.Admission) Option {
 // changes those. Keep the fuzzer from spending its time on shortening inputs:
 //
 //	go test -fuzz FuzzMyAdmission -fuzztime 1m -fuzzminimizetime 1x
+//
+// The target imports crypto/sha3 and pgregory.net/rapid. Keep a test with [Test] too, because only
+// that shortens a failing history.
 func Property(open func() plan.Admission, opts ...Option) func(*rapid.T) {
 	return func(t *rapid.T) {
 		h := &history{t: t, tested: open()}

@@ -15,7 +15,7 @@
 // milliseconds late, so a quick call can return before the Set has changed.
 //
 // An MCP result has content, and can also have a structured result. The model reads the content, and also
-// the structured result unless its values are already in the content. So if the content shows the same
+// the structured result unless the content already has its names and values. So if it shows the same
 // data in another form, such as rounded numbers, the model gets both. Long members that the content
 // repeats are left out of a structured result, and so is long base64.
 //
@@ -55,7 +55,7 @@
 //	                 bearer_token_env_var
 //
 // "disabled": true and "enabled": false turn a server off in all these formats. A tool that is turned
-// off is not added to the Set. You get a warning for each member of an entry that keywave ignores.
+// off is not added to the Set. You get a warning if an entry has a setting that keywave ignores.
 //
 // Only the named file is read. For .mcp.json and .claude.json, so are the .claude/settings files of the
 // project and the user. So a tool stays on if it was turned off only in a client's menus, by an

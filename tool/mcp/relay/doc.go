@@ -21,7 +21,8 @@
 // new call waits at most 30 seconds while the question is open, and then fails.
 //
 // After the client has closed the connection, the waiting calls still run, unless none can start
-// for 30 seconds. With a server over HTTP, the relay also waits 30 seconds for outstanding answers.
+// for 30 seconds. With a server over HTTP, the relay also waits for outstanding answers, until
+// nothing has happened for that long.
 //
 // # Bad input
 //
