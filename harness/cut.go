@@ -64,12 +64,9 @@ func (c cutter) next() (session.Cut, bool) {
 	return c.now, false
 }
 
-// hasWork reports whether the model still gets any of its steps.
-func (c cutter) hasWork() bool { return c.now.Steps < c.newest }
-
 // cutWork returns a cut with fewer of the model's steps and results, or false if none are left.
 func (c cutter) cutWork() (session.Cut, bool) {
-	if !c.hasWork() {
+	if c.now.Steps >= c.newest {
 		return c.now, false
 	}
 	all := c.with(c.newest, 0)

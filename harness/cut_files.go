@@ -86,7 +86,7 @@ func (c cutter) dropMoreFiles() (session.Cut, bool) {
 // The last message with files is spared, because the work is probably about those.
 func (c cutter) dropCrowdingFiles() (session.Cut, bool) {
 	old := c.withFiles(c.longMessages().answered)
-	if c.guessing || !c.hasWork() || len(old) < 2 {
+	if c.guessing || len(old) < 2 {
 		return c.now, false
 	}
 	var files size

@@ -254,3 +254,22 @@ func TestAHugeResultDoesNotCostTheLastOldAttachment(t *testing.T) {
 	}
 	assert.Subset(t, photosIn(p.last), []int{7, 8, 9})
 }
+
+func TestOldWorkMakesRoomForANewPhotoBeforeTheOnlyOldOne(t *testing.T) {
+	p := &provider{window: roomForEight, refusal: harness.ErrTooLong, answer: reads(3, page{Text: 1200})}
+	agent := p.agent(t, session.OpenMemory(), 0)
+	sendPhotos(t, agent, 1)
+	p.window = tokens(p.last) + 100
+	_, err := agent.Ask(t.Context(), "look", photo(2, 1000))
+	require.NoError(t, err)
+	assert.Positive(t, p.overflows)
+	assert.Equal(t, []int{1, 2}, photosIn(p.last))
+}
+
+func TestAGuessCostsNoMorePhotosThanTheWindowHas(t *testing.T) {
+	p, log := &provider{window: roomForEight, refusal: errUnexplained, answer: reads(0)}, session.OpenMemory()
+	sendPhotos(t, p.agent(t, log, 0), 8)
+	p.window = photoBytes // room for two
+	_, err := p.agent(t, log, 12_000).Ask(t.Context(), "look", photo(9, photoBytes))
+	assert.ErrorIs(t, err, errUnexplained)
+}

@@ -193,6 +193,16 @@ func TestImagesThatWereNotTheCauseAreNotRecorded(t *testing.T) {
 	assert.Contains(t, s.sent[5], "image_url")
 }
 
+func TestARefusalThatNoImageHasCausedIsNotRepeated(t *testing.T) {
+	for wording, letters := range map[string]string{damaged: "", "No.": "a"} {
+		s := newScript(t, Config{}, whole(400, wording))
+		s.Messages = []session.Message{{Role: session.RoleUser, Content: imagesOf(letters)}}
+		_, err := s.model(t.Context(), s.Request)
+		assert.ErrorContains(t, err, wording)
+		assert.Len(t, s.sent, 1)
+	}
+}
+
 func TestRefusalsStillFitAfterACut(t *testing.T) {
 	s := newPickyServer(t, "X|...", damaged)
 	answer := func(messages ...session.Message) session.Message {

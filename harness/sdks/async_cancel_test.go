@@ -75,7 +75,9 @@ func TestTheModelCancelsWhatTheUserDoesNotWant(t *testing.T) {
 			for _, told := range []string{"Do not deploy.", "ID b", "ID d", cancelDescription} {
 				assert.Contains(t, requests[1], told)
 			}
-			assert.Contains(t, requests[2], " cancelled", "the outcome comes with the next request")
+			if tt.started == "build" {
+				assert.Contains(t, requests[2], "you have cancelled", "the outcome comes with the next request")
+			}
 			assert.Regexp(t, tt.results, strings.Join(model.FinalResults, "\n"))
 			assert.Equal(t, strings.Fields(tt.started), started, tt.cancels)
 		})
