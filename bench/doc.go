@@ -1,9 +1,11 @@
 // Package bench compares keywave's schedulers with the rolling pool, which runs reads together and
-// every write alone. It simulates the calls in virtual time, so it runs no tools and needs no model.
+// every write alone. It simulates the calls in virtual time, so it runs no tools and needs no
+// model.
 //
 // Use [Compare] if you know the claims and durations of your calls, or have written a scheduler (a
-// [plan.Admission]). It returns how long your messages take with that scheduler and with the pool. Its
-// example is a whole program that reads a provider's responses and a rules file, and prints a table.
+// [plan.Admission]). It returns how long your messages take with that scheduler and with the pool.
+// Its example is a whole program that reads a provider's responses and a rules file, and prints a
+// table.
 //
 // Use [Replay] for recorded sessions, which package bench/transcript reads. It reports where
 // conflicting calls have overlapped, and how long the same calls would have taken with the pool and

@@ -74,10 +74,10 @@
 // Files that the user has attached in earlier turns make room too, beginning with the oldest. Their
 // messages keep their text, with a note that names the type and size of each file. The agent
 // leaves out these files once they take more room than the remaining results and steps, at an
-// estimated 1,500 tokens for each file. It normally keeps the files of the last such message until all
-// steps are gone. If leaving out some files has not made room for a new message that is long or has
-// files, the other old files go next. They go first if the server says that the request has too many
-// bytes, and they are most of those bytes.
+// estimated 1,500 tokens for each file. It normally keeps the files of the last such message until
+// all steps are gone. If leaving out some files has not made room for a new message that is long or
+// has files, the other old files go next. They go first if the server says that the request has too
+// many bytes, and they are most of those bytes.
 //
 // If a new message from the user does not fit even after all cuts, [Agent.Ask] returns ErrTooLong,
 // but the session can continue. A later turn tries the whole message again, in case the model has

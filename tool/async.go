@@ -206,9 +206,9 @@ func (a *Async) mustWait(calls []Call) bool {
 // other. The model reads the cause in it, which is [context.Canceled] if you pass nil. Cancel does
 // nothing if the ID is unknown, or if the call has ended.
 //
-// With [Pipeline.SkipDependents], a cancelled change counts as failed. Otherwise the calls that were
-// waiting for it can now start. So to cancel several calls, begin with the one that was added last.
-// A call whose look-up the cancel interrupts has unknown claims, and so counts as exclusive.
+// With [Pipeline.SkipDependents], a cancelled change counts as failed. Otherwise the calls that
+// were waiting for it can now start. So to cancel several calls, begin with the one that was added
+// last. A call whose look-up the cancel interrupts has unknown claims, and so counts as exclusive.
 //
 // If the body outlasts the [exec.GracePeriod], it is abandoned, and no other call of this Async
 // starts any more: see [Async.Start].

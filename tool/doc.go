@@ -23,8 +23,8 @@
 //
 // If finding the claims takes a query, use [Spec.ClassifyContext]. Package tooltest finds wrong
 // declarations. Package harness has the whole loop around the model. If the model keeps working
-// while its calls run, use an [Async] instead of Run. HOSTS.md, in the directory of this package, has
-// a loop for each.
+// while its calls run, use an [Async] instead of Run. HOSTS.md, in the directory of this package,
+// has a loop for each.
 //
 // # Policies, approvals and middleware
 //

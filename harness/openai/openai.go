@@ -10,8 +10,8 @@
 // PNG, JPEG, GIF and WebP images are sent. PDFs are not sent to any server, not even to OpenAI: as
 // with all other files, the model reads only their type and size.
 //
-// If a response without calls has commentary before its final answer, the text of the message is that
-// answer alone. The commentary is still streamed, stored, and sent back to the same server.
+// If a response without calls has commentary before its final answer, the text of the message is
+// that answer alone. The commentary is still streamed, stored, and sent back to the same server.
 //
 // On Azure, set [Config.API] to [Responses], because newer models take tools only through that API.
 //
@@ -56,12 +56,12 @@
 //     demand. The log keeps the original ids.
 //
 // If the server refuses an image, those that came since the model's last answer are replaced by a
-// notice, because servers seldom say which one they mean. If that does not help, the older images are
-// replaced instead, and then both. If there are too many images, the older ones go first. If the server
-// can no longer verify some reasoning, all reasoning up to that point is left out.
+// notice, because servers seldom say which one they mean. If that does not help, the older images
+// are replaced instead, and then both. If there are too many images, the older ones go first. If
+// the server can no longer verify some reasoning, all reasoning up to that point is left out.
 //
-// The log records these parts, so that later requests leave out the same ones at once. Later images and
-// reasoning are sent as usual, and another model or host gets all images again.
+// The log records these parts, so that later requests leave out the same ones at once. Later images
+// and reasoning are sent as usual, and another model or host gets all images again.
 //
 // Schemas are always completed as the doc of Tool in package tool describes. Arguments are still
 // checked against the schema of the tool.

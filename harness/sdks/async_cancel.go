@@ -42,12 +42,13 @@ func (o *openCalls) wait(ctx context.Context, calls ...tool.Call) []tool.Finishe
 	return finished
 }
 
-// cancel carries out all requests of one message to the cancel tool. It returns the cancelled calls,
-// and the answer to each request.
+// cancel carries out all requests of one message to the cancel tool. It returns the cancelled
+// calls, and the answer to each request.
 func (o *openCalls) cancel(requests []tool.Call) (cancelled []tool.Call, answer tool.Result) {
 	ids, mistake := o.readIDs(requests)
 	var cancelledIDs []string
-	// The latest call comes first, or a deploy could start between the cancel of its build and its own.
+	// The latest call comes first, or a deploy could start between the cancel of its build and its
+	// own.
 	for _, call := range slices.Backward(o.calls) {
 		isNamed := slices.Contains(ids, call.ID)
 		if !isNamed && mistake != nil {

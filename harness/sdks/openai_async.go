@@ -67,9 +67,10 @@ func converseOpenAIAsync(ctx context.Context, client openai.Client, chat asyncCh
 	return context.Cause(ctx)
 }
 
-// openAIAsyncRequest returns the first request. It marks the slow tools as async, and adds the tools
-// for waiting and cancelling. A call of any other tool holds up the conversation until it has ended,
-// so the model cannot cancel it. List a quick tool as slow too if its calls can queue after slow ones.
+// openAIAsyncRequest returns the first request. It marks the slow tools as async, and adds the
+// tools for waiting and cancelling. A call of any other tool holds up the conversation until it has
+// ended, so the model cannot cancel it. List a quick tool as slow too if its calls can queue after
+// slow ones.
 func openAIAsyncRequest(chat asyncChat, model, question string) (responses.ResponseNewParams, error) {
 	request, err := openAIRequest(chat.tools, model, question)
 	if err != nil {

@@ -45,8 +45,8 @@
 //
 // With the loops in anthropic_async.go and openai_async.go, the model keeps working while slow calls
 // run, and the user can write in the meantime. They are built on [tool.Async]. Copy one of them with
-// async.go, async_cancel.go, calls.go and attachments.go. The one for OpenAI also needs the last three
-// functions of openai.go. Both take their settings from an asyncChat:
+// async.go, async_cancel.go, calls.go and attachments.go. The one for OpenAI also needs the last
+// three functions of openai.go. Both take their settings from an asyncChat:
 //
 //	chat := asyncChat{
 //		tools:    tools,
@@ -59,24 +59,25 @@
 // Add your policy to that pipeline. For a sub-agent, leave the pipeline out, so that it keeps its
 // caller's, and set SkipDependents there. To share a domain, change asyncChat.open.
 //
-// The loops give the model two more tools, wait and cancel_calls, and answer those themselves, without
-// the pipeline. They return an error if one of your tools has such a name, or if call IDs are empty or
-// repeated. If a cancelled tool does not return within five seconds, no other call starts, and the turn
-// ends with an error.
+// The loops give the model two more tools, wait and cancel_calls, and answer those themselves,
+// without the pipeline. They return an error if one of your tools has such a name, or if call IDs
+// are empty or repeated. If a cancelled tool does not return within five seconds, no other call
+// starts, and the turn ends with an error.
 //
-// What the user writes goes out with the next request, unless that only continues a turn that Anthropic
-// has paused. It stops nothing by itself: until the model has read it and cancels them, queued calls
-// keep starting, and so do those of the response that was under way.
+// What the user writes goes out with the next request, unless that only continues a turn that
+// Anthropic has paused. It stops nothing by itself: until the model has read it and cancels them,
+// queued calls keep starting, and so do those of the response that was under way.
 //
-// With OpenAI, there is no next request while a call of a tool that is not listed as slow is open. One
-// quick read that waits for a deploy then keeps the user from stopping that deploy. So also list as slow
-// every tool whose calls can conflict with slow ones. Eight calls of the listed tools can run at once.
+// With OpenAI, there is no next request while a call of a tool that is not listed as slow is open.
+// One quick read that waits for a deploy then keeps the user from stopping that deploy. So also
+// list as slow every tool whose calls can conflict with slow ones. Eight calls of the listed tools
+// can run at once.
 //
-// Such a loop returns only when every call has ended. If a request fails, the running and queued calls
-// first finish, and their results are added to the history. Cancel the context to stop them instead.
-// To outlast an outage, raise the retries of your client, or repeat the request in your copy.
-// The loops are tested only against mocks that follow the providers' documentation: no live provider
-// was asked.
+// Such a loop returns only when every call has ended. If a request fails, the running and queued
+// calls first finish, and their results are added to the history. Cancel the context to stop them
+// instead. To outlast an outage, raise the retries of your client, or repeat the request in your
+// copy. The loops are tested only against mocks that follow the providers' documentation: no live
+// provider was asked.
 package sdks
 
 import (

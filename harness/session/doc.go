@@ -1,5 +1,5 @@
-// Package session keeps the log of an agent's session: what the agent was told, what the model said,
-// and what became of each call. Everything else is derived from the log: the conversation for
+// Package session keeps the log of an agent's session: what the agent was told, what the model
+// said, and what became of each call. Everything else is derived from the log: the conversation for
 // the next request, the display of a running session, and what is left to do after a crash.
 //
 //	log, err := session.Open("log.jsonl")
@@ -16,8 +16,8 @@
 //
 // # A call in the log
 //
-// Each event has a type and an address. For example, 1.2.3 is the third call in the second step of the
-// first turn. A call produces these events:
+// Each event has a type and an address. For example, 1.2.3 is the third call in the second step of
+// the first turn. A call produces these events:
 //
 //	responded  1.2                   the model's message, with its calls
 //	waiting    1.2.3                 for another call, an approval or a limit; repeated if the reason changes
@@ -39,8 +39,8 @@
 //	resumed    1.2                   saved before anything runs; the placeholders are gone
 //	answered   1.2.3                 the call then continues as above
 //
-// An external call has the same events. Its "asked" event has the member "external", and is saved before
-// the call is handed out. The call has no body, so it needs no "started" event.
+// An external call has the same events. Its "asked" event has the member "external", and is saved
+// before the call is handed out. The call has no body, so it needs no "started" event.
 //
 // Releases without late approvals cannot read a log in which a step was resumed.
 //

@@ -9,21 +9,22 @@
 //
 // In the [tool.Set], the tool edit_file of the server files is called files__edit_file.
 //
-// A call can change the tools of its server. If the server announces that before it answers, the Set is
-// up to date when the call returns. The call waits up to 5 seconds for the new list, but does not wait
-// for a server that keeps announcing changes. A server built on go-sdk makes its announcement some
-// milliseconds late, so a quick call can return before the Set has changed.
+// A call can change the tools of its server. If the server announces that before it answers, the
+// Set is up to date when the call returns. The call waits up to 5 seconds for the new list, but
+// does not wait for a server that keeps announcing changes. A server built on go-sdk makes its
+// announcement some milliseconds late, so a quick call can return before the Set has changed.
 //
-// An MCP result has content, and can also have a structured result. The model reads the content, and also
-// the structured result unless the content already has its names and values. So if it shows the same
-// data in another form, such as rounded numbers, the model gets both. Long members that the content
-// repeats are left out of a structured result, and so is long base64.
+// An MCP result has content, and can also have a structured result. The model reads the content,
+// and also the structured result unless the content already has its names and values. So if it
+// shows the same data in another form, such as rounded numbers, the model gets both. Long members
+// that the content repeats are left out of a structured result, and so is long base64.
 //
 // # Which calls overlap
 //
-// Servers do not say which of their calls can run at the same time, so you declare that in rules. A tool
-// without a rule runs alone. The rules for some servers are built in: see [KnownRules]. For any other,
-// add the member "keywave" to its entry in the configuration. Other MCP clients ignore that member.
+// Servers do not say which of their calls can run at the same time, so you declare that in rules. A
+// tool without a rule runs alone. The rules for some servers are built in: see [KnownRules]. For
+// any other, add the member "keywave" to its entry in the configuration. Other MCP clients ignore
+// that member.
 //
 //	{"mcpServers": {
 //	  "files": {"command": "npx", "args": ["-y", "@modelcontextprotocol/server-filesystem", "/home/me/src"]},
@@ -33,16 +34,16 @@
 //	  "wiki":  {"url": "https://wiki.example.com/mcp", "keywave": {"trustHints": true, "timeout": "30m"}}
 //	}}
 //
-// Package tool/rules describes rules, and [Server] the other members. Paths in calls are taken to be
-// on this machine, and symbolic links are followed.
+// Package tool/rules describes rules, and [Server] the other members. Paths in calls are taken to
+// be on this machine, and symbolic links are followed.
 //
 // To wait for other clients of a server, including keywave mcp, set [Server.Scope] and run the calls
 // in a domain of package exec/machine.
 //
 // # Configurations
 //
-// [ReadConfigIn] reads the files of these clients, in UTF-8 or UTF-16. It replaces their variables, and
-// honours the settings that turn servers and tools off:
+// [ReadConfigIn] reads the files of these clients, in UTF-8 or UTF-16. It replaces their variables,
+// and honours the settings that turn servers and tools off:
 //
 //	client           variables                      turned off by
 //	Claude           ${X}, ${X:-default}            permissions.deny, disabledMcpjsonServers,
@@ -54,15 +55,16 @@
 //	Codex (TOML)     env_vars, env_http_headers,    enabled_tools, disabled_tools
 //	                 bearer_token_env_var
 //
-// "disabled": true and "enabled": false turn a server off in all these formats. A tool that is turned
-// off is not added to the Set. You get a warning if an entry has a setting that keywave ignores.
+// "disabled": true and "enabled": false turn a server off in all these formats. A tool that is
+// turned off is not added to the Set. You get a warning if an entry has a setting that keywave
+// ignores.
 //
-// Only the named file is read. For .mcp.json and .claude.json, so are the .claude/settings files of the
-// project and the user. So a tool stays on if it was turned off only in a client's menus, by an
+// Only the named file is read. For .mcp.json and .claude.json, so are the .claude/settings files of
+// the project and the user. So a tool stays on if it was turned off only in a client's menus, by an
 // administrator, or for a single agent.
 //
-// ${input:api-key} is replaced by the environment variable API_KEY, or else by the input's default. $X
-// without braces is replaced only in a file of Gemini CLI, such as one in a folder .gemini.
+// ${input:api-key} is replaced by the environment variable API_KEY, or else by the input's default.
+// $X without braces is replaced only in a file of Gemini CLI, such as one in a folder .gemini.
 //
 // In an envFile, a quoted value that begins like C:\a, .\a or \\host keeps all its backslashes. In
 // other double quotes, \n, \r\n, \\, \$ and quotes are escapes, and other backslashes stay. Unlike in
@@ -70,9 +72,10 @@
 //
 // # Servers that fail
 //
-// The Client begins with the request initialize, which old servers need. If the server refuses that, it
-// tries server/discover. After the HTTP status 400, 404 or 405, it tries the older SSE transport. If a
-// server has lost its session, the Client opens a new one, and sends the refused calls again.
+// The Client begins with the request initialize, which old servers need. If the server refuses
+// that, it tries server/discover. After the HTTP status 400, 404 or 405, it tries the older SSE
+// transport. If a server has lost its session, the Client opens a new one, and sends the refused
+// calls again.
 //
 // If the process of a server ends, the Client starts it again after a pause. Until then, calls of
 // its tools fail. A call that may have run is never repeated: if the connection ends meanwhile, its
@@ -80,8 +83,8 @@
 // MCP.md in harness/cmd/keywave has the limits.
 //
 // If a server answers input_required, the Client repeats the call. If a server's list of tools does
-// not end, the Client stops after ten pages without a new tool, or at the limit on tools. It uses the
-// tools that it has by then, and [Server.Log] gets a warning.
+// not end, the Client stops after ten pages without a new tool, or at the limit on tools. It uses
+// the tools that it has by then, and [Server.Log] gets a warning.
 //
 // A server can keep working on a call after a cancel, a timeout or a lost connection. Set
 // [Server.CancelWait], so that the next call does not overlap the rest of it.
@@ -94,8 +97,8 @@
 //	"env": {"GITHUB_TOKEN": "${GITHUB_TOKEN}"}
 //
 // The Client uses a server's tools and [Client.Instructions], but not its resources and prompts. A
-// server can ask for [Server.Roots], and for nothing else. There is no login in a browser, so pass the
-// token for a remote server in a header:
+// server can ask for [Server.Roots], and for nothing else. There is no login in a browser, so pass
+// the token for a remote server in a header:
 //
 //	"headers": {"Authorization": "Bearer ${TOKEN}"}
 package mcp

@@ -77,8 +77,8 @@ func (r Rules) Classify(tool string, paths Paths) func(arguments json.RawMessage
 }
 
 // OnlyReads reports whether the calls of a tool only read, whatever their arguments. Calls that use nothing can still have an
-// effect elsewhere, such as a message that is sent. So can those with MakesCalls, whose claims do not
-// restrict their inner calls.
+// effect elsewhere, such as a message that is sent. So can those with MakesCalls, whose claims do
+// not restrict their inner calls.
 func (r Rules) OnlyReads(tool string) bool {
 	rule, _ := r.Find(tool)
 	return len(rule.Reads) > 0 && len(rule.Writes) == 0 && !rule.MakesCalls

@@ -41,7 +41,8 @@ func Schema(schema json.RawMessage, keywords ...string) json.RawMessage {
 }
 
 // keepTargets encodes a schema that has lost the rules. Generators refer from one alternative to a
-// part of another, so in that case the rules also become a definition, which such references then use.
+// part of another, so in that case the rules also become a definition, which such references then
+// use.
 func keepTargets(s, rules members) json.RawMessage {
 	const name = "originalTopLevel"
 	var pairs []string

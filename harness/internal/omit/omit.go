@@ -56,8 +56,8 @@ func (p *Parts) leaveOut(likely, others []string, onTrial *[]string) bool {
 type Keys map[string]int
 
 // Next names the next file: by a hash of its content, and by how often that content has come. Its
-// position would not do, because the agent can leave out earlier messages. Nor would the hash alone:
-// a good file that was left out beside a bad one may be sent again.
+// position would not do, because the agent can leave out earlier messages. Nor would the hash
+// alone: a good file that was left out beside a bad one may be sent again.
 //
 // Logs have these keys, so their form must not change.
 func (k Keys) Next(f *tool.File) string {

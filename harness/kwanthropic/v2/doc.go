@@ -59,14 +59,14 @@
 //
 // # Outages
 //
-// After an overload, a rate limit, another server error or a failed connection, a request is sent up
-// to eight more times. The pauses add up to at most 40 seconds, unless the server asks for others with
-// Retry-After, which the SDK obeys each time, however long they are. To change the number of retries,
-// give the client the SDK's option WithMaxRetries.
+// After an overload, a rate limit, another server error or a failed connection, a request is sent
+// up to eight more times. The pauses add up to at most 40 seconds, unless the server asks for
+// others with Retry-After, which the SDK obeys each time, however long they are. To change the
+// number of retries, give the client the SDK's option WithMaxRetries.
 //
 // That option does not cover a stream that begins and then fails before any text. Such a request is
-// repeated at least three times, and until 30 seconds have passed, with at most 47 seconds of pauses.
-// If both kinds of failure alternate, the pauses can add up to three minutes.
+// repeated at least three times, and until 30 seconds have passed, with at most 47 seconds of
+// pauses. If both kinds of failure alternate, the pauses can add up to three minutes.
 //
 // # Limits
 //
@@ -74,8 +74,8 @@
 //
 // The params apply to every step, so a ToolChoice that forces a call never lets Claude answer.
 //
-// Anthropic refuses anyOf, oneOf and allOf at the top of a tool's schema, so Claude reads those in the
-// schema's description instead. Arguments are still checked against the original.
+// Anthropic refuses anyOf, oneOf and allOf at the top of a tool's schema, so Claude reads those in
+// the schema's description instead. Arguments are still checked against the original.
 //
 // The SDK's beta features use other types, and are not available here.
 package kwanthropic

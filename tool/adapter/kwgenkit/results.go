@@ -13,7 +13,8 @@ import (
 const markKey = "keywaveCall"
 
 // markedOutput returns the output of a call, with a mark if the message has an equal call. Newer
-// versions of Genkit pass metadata on, so the mark identifies a result even after a hook has changed it.
+// versions of Genkit pass metadata on, so the mark identifies a result even after a hook has
+// changed it.
 func (m *message) markedOutput(c *call) json.RawMessage {
 	hasEqual := slices.ContainsFunc(m.calls, func(other *call) bool { return other != c && other.equals(c) })
 	if !hasEqual {
@@ -53,8 +54,8 @@ func lastStep(req *ai.ModelRequest) (calls, results *ai.Message) {
 }
 
 // sortResults gives each call its own result in the request that follows the message. It only moves
-// what the request has. The output that a call has recorded serves to recognize its result, but must
-// never replace it, because the host may have masked a secret since.
+// what the request has. The output that a call has recorded serves to recognize its result, but
+// must never replace it, because the host may have masked a secret since.
 func (m *message) sortResults(req *ai.ModelRequest) {
 	_, results := lastStep(req)
 	if results == nil || len(results.Content) != len(m.calls) {
@@ -107,7 +108,8 @@ func (c *call) hasReturned(result *ai.Part) bool {
 	return reflect.DeepEqual(got.Output, own.Output) && reflect.DeepEqual(got.Content, own.Content)
 }
 
-// withRef returns a copy without the mark. The host can have kept the original from a streamed chunk.
+// withRef returns a copy without the mark. The host can have kept the original from a streamed
+// chunk.
 func withRef(result *ai.Part, ref string) *ai.Part {
 	part, response := *result, *result.ToolResponse
 	response.Ref = ref
