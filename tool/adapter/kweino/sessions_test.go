@@ -38,6 +38,8 @@ func session(ctx context.Context, t testing.TB, guard *adapter.Guard, body scena
 
 func TestSessions(t *testing.T) { scenario.TestSessions(t, session) }
 
+func TestSubAgents(t *testing.T) { scenario.TestSubAgents(t, session) }
+
 func TestFailedLookUpIsAResultForEachKindOfTool(t *testing.T) {
 	fail := func(context.Context, json.RawMessage) (plan.Call, error) {
 		return plan.Call{}, errors.New("no such order")

@@ -34,3 +34,5 @@ func session(ctx context.Context, _ testing.TB, guard *adapter.Guard, body scena
 }
 
 func TestSessions(t *testing.T) { scenario.TestSessions(t, session) }
+
+func TestSubAgents(t *testing.T) { scenario.TestSubAgents(t, session) }

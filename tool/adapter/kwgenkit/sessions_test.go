@@ -44,6 +44,8 @@ func newSession(t *testing.T, generate generator) scenario.Session {
 
 func TestSessions(t *testing.T) { scenario.TestSessions(t, newSession(t, kwgenkit.Generate)) }
 
+func TestSubAgents(t *testing.T) { scenario.TestSubAgents(t, newSession(t, kwgenkit.Generate)) }
+
 func TestQueuedCallsDoNotStartAfterAnError(t *testing.T) {
 	causes := map[scenario.Hazard]string{
 		scenario.Failure: scenario.ErrFailure.Error(),

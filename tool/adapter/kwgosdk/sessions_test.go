@@ -74,18 +74,20 @@ func session(ctx context.Context, t testing.TB, guard *adapter.Guard, body scena
 
 func TestSessions(t *testing.T) { scenario.TestSessions(t, session) }
 
-func TestServer(t *testing.T) {
-	scenario.TestServer(t, func(ctx context.Context, conn net.Conn, guard *adapter.Guard, body scenario.Body, before func(string)) {
-		s := newService(body)
-		guarded := kwgosdk.Install(guard, s)
-		s.AddReceivingMiddleware(func(next mcp.MethodHandler) mcp.MethodHandler {
-			return func(ctx context.Context, method string, req mcp.Request) (mcp.Result, error) {
-				before(req.(*mcp.CallToolRequest).Params.Name)
-				return next(ctx, method, req)
-			}
-		})
-		guarded.Serve(ctx, &mcp.IOTransport{Reader: conn, Writer: conn})
+func TestSubAgents(t *testing.T) { scenario.TestSubAgents(t, scenario.Server(serveService).Session) }
+
+func TestServer(t *testing.T) { scenario.TestServer(t, serveService) }
+
+func serveService(ctx context.Context, conn net.Conn, guard *adapter.Guard, body scenario.Body, before func(string)) {
+	s := newService(body)
+	guarded := kwgosdk.Install(guard, s)
+	s.AddReceivingMiddleware(func(next mcp.MethodHandler) mcp.MethodHandler {
+		return func(ctx context.Context, method string, req mcp.Request) (mcp.Result, error) {
+			before(req.(*mcp.CallToolRequest).Params.Name)
+			return next(ctx, method, req)
+		}
 	})
+	guarded.Serve(ctx, &mcp.IOTransport{Reader: conn, Writer: conn})
 }
 
 func guardOfOneKey(t *testing.T, opts ...exec.Option) *adapter.Guard {

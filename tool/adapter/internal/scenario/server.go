@@ -65,6 +65,19 @@ func (c *rawClient) receive() string {
 	return string(response)
 }
 
+// Session is a [Session] that sends all calls of a message on one connection, in their order.
+func (serve Server) Session(ctx context.Context, t testing.TB, guard *adapter.Guard, body Body, calls []adapter.Call) (text string) {
+	client := serve.connect(ctx, t, guard, body, func(string) {})
+	defer client.close()
+	for _, call := range calls {
+		client.send(call, "")
+	}
+	for range calls {
+		text += client.receive()
+	}
+	return text
+}
+
 // TestServer runs the scenarios that need a connection to an MCP server. They run in real time,
 // because mcp-go's stdio server uses a global channel.
 func TestServer(t *testing.T, serve Server) {

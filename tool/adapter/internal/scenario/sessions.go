@@ -36,21 +36,27 @@ func TestSessions(t *testing.T, session Session) {
 		{"CheckClaims", claimsAreChecked},
 		{"immediate", immediateWaitsForNothing},
 		{"sub-agents", subAgentsOverlap},
-		{"sub-agents that declare what they use", subAgentsKeepTheirPlaces},
 		{"limit on sub-agents", limitBoundsSubAgents},
 		{"strict nesting", subAgentStaysWithinItsClaims},
 		{"detached sub-agent", subAgentOutlivesItsCall},
 		{"sub-agent with its own guard", subAgentHasItsOwnGuard},
 	} {
-		t.Run(scenario.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				s := &service{t: t, session: session, bodies: map[string]func(context.Context, Args) string{}}
-				s.guard = s.newGuard()
-				defer s.running.Wait()
-				scenario.run(s)
-			})
-		})
+		t.Run(scenario.name, func(t *testing.T) { session.play(t, scenario.run) })
 	}
+}
+
+// TestSubAgents checks that sub-agents keep their places in a message. It is not part of
+// [TestSessions], whose sessions may send each call by itself, as an MCP client does over HTTP.
+func TestSubAgents(t *testing.T, session Session) { session.play(t, subAgentsKeepTheirPlaces) }
+
+// play runs a scenario on a new service, in virtual time.
+func (session Session) play(t *testing.T, scenario func(*service)) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &service{t: t, session: session, bodies: map[string]func(context.Context, Args) string{}}
+		s.guard = s.newGuard()
+		defer s.running.Wait()
+		scenario(s)
+	})
 }
 
 // badCall checks that a call which cannot run gets its answer at once, and delays no other session.
