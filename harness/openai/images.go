@@ -3,6 +3,7 @@ package openai
 import (
 	"net/http"
 	"regexp"
+	"slices"
 
 	"github.com/keywave-go/keywave/harness/internal/omit"
 )
@@ -11,14 +12,18 @@ import (
 var (
 	mayBeAboutImages = regexp.MustCompile(`(?i)image|data-uri|\bvision|multimodal`)
 	aboutImages      = regexp.MustCompile(`(?i)image|data-uri`)
-	aboutImageFault  = regexp.MustCompile(`(?i)\bload|decod|identify|format|valid|corrupt|truncated|too large|exceed`)
+	aboutImageFault  = regexp.MustCompile(`(?i)\bload|decod|identify|format|valid|corrupt|truncated|too large`)
 	aboutImageCount  = regexp.MustCompile(`(?i)(many|multiple|number of)[ -](\w+ )?image|\d images|image count|` +
-		`too much media|data-uri per request|(at most|more than|up to|only|only supports?) (\d+|one|a single) image`)
+		`data-uri per request|(at most|more than|up to|only|only supports?) (\d+|one|a single) image`)
 	aboutMissingVision = regexp.MustCompile(
 		`(?i)(^images|image inputs?|image_url|vision( add-on)?) (is|are) (not|only) (supported|enabled|loaded)|` +
 			`(support|required for) image input|not support (images\s*([.,]|$)|vision|multimodal)|` +
 			`not a (multimodal|vision)|unknown variant .image_url|at most 0 image`)
 )
+
+var badRequestStatuses = []int{
+	http.StatusBadRequest, http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity,
+}
 
 // leaveOutImages changes refused or w if err may be about the images that were sent, and reports
 // whether it has done so.
@@ -45,9 +50,13 @@ func (m *model) leaveOutImages(err error, sent *prompt, refused *omit.Parts, w *
 
 // addRefusedImages adds the images that must stay out for good, and reports whether there were any.
 func addRefusedImages(refused *omit.Parts, s *serverError, sent *prompt) bool {
-	// Local servers answer a damaged image with 500, but that status can also mean an outage.
-	blamesRequest := s.status < http.StatusInternalServerError ||
-		s.status == http.StatusInternalServerError && s.says(aboutImageFault)
+	// Other statuses, such as those for credit and timeouts, have causes that pass. So can 500, but
+	// local servers also use it for a damaged image.
+	isBadRequest := slices.Contains(badRequestStatuses, s.status)
+	if !isBadRequest && s.status != http.StatusInternalServerError {
+		return false
+	}
+	blamesRequest := isBadRequest || aboutImageFault.MatchString(s.cause())
 	switch {
 	case aboutMissingVision.MatchString(s.cause()):
 		return false

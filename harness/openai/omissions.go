@@ -73,7 +73,10 @@ func (m *model) newPrompt(r harness.Request, refused []string) *prompt {
 
 // omissionsOf returns what a message records as refused by this model.
 func (m *model) omissionsOf(message session.Message) omit.Parts {
-	var n native
+	var n struct { // a part of [native], so that the reasoning is not decoded twice
+		Server  string
+		LeftOut omissions
+	}
 	err := json.Unmarshal(message.Native, &n)
 	if err != nil || n.Server != m.url.Host || n.LeftOut.Model != m.Model {
 		return omit.Parts{}

@@ -174,10 +174,18 @@ func TestAModelThatGainsVisionGetsAllImages(t *testing.T) {
 }
 
 func TestAnOutageCostsImagesForOneStepOnly(t *testing.T) {
-	for status, wording := range map[int]string{500: "Image processing is unavailable", 503: "Cannot load images now"} {
+	for wording, status := range map[string]int{
+		"Image processing is unavailable":          500,
+		"image encoder: context deadline exceeded": 500,
+		"Cannot load images now":                   503,
+		"Timed out while processing 2 images":      504,
+		"Timed out while reading the image":        408,
+		"Your balance is too low for images":       402,
+		"This key may not send images":             403,
+	} {
 		s := newPickyServer(t, "b", wording)
 		s.status = status
-		assert.Equal(t, "a:1 :2", s.turns("a b"))
+		assert.Equal(t, "a:1 :2", s.turns("a b"), wording)
 		s.refuses = ""
 		assert.Equal(t, "abc:1", s.turns("c"))
 	}

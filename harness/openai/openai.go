@@ -48,7 +48,7 @@
 //
 // Some refusals would meet every later request too, so the request is changed and sent again:
 //
-//   - For a model without vision, or a server that fails at images, all are replaced by a text.
+//   - If the model has no vision, or the server takes no images now, a text replaces each image.
 //   - A short message of the assistant is put between results and a message of the user.
 //   - Reasoning that the server does not take back is left out.
 //   - Alternatives at the top of a schema move to its description.
