@@ -74,8 +74,8 @@ func (m *message) sortResults(req *ai.ModelRequest) {
 			}
 		}
 	}
-	// The surest matches come first. What is left for the last round, the host has changed.
-	assign(func(c *call, p *ai.Part) bool { return m.namesEqualCall(c, p) && p.Metadata[markKey] == c.ID })
+	// The surest matches come first. The last round is for results that the host has changed.
+	assign(func(c *call, p *ai.Part) bool { return p.Metadata[markKey] == c.ID && m.namesEqualCall(c, p) })
 	assign(func(c *call, p *ai.Part) bool { return c.isNamedBy(p) && c.hasReturned(p) })
 	assign(func(c *call, p *ai.Part) bool { return m.namesEqualCall(c, p) && c.hasReturned(p) })
 	assign(m.namesEqualCall)
