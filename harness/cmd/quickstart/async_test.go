@@ -17,8 +17,7 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
-func converseAsync(ctx context.Context, chat *AsyncChat, tools *tool.Set) (err error) {
-	pipeline := &tool.Pipeline{SkipDependents: true} // no deploy after a failed test
+func converseAsync(ctx context.Context, chat *AsyncChat, tools *tool.Set, pipeline *tool.Pipeline) (err error) {
 	running, err := pipeline.OpenAsync(ctx, tools, exec.In(domain), exec.GracePeriod(5*time.Second))
 	if err != nil {
 		return err
@@ -118,10 +117,12 @@ func TestTheAsyncLoopKeepsTheOrderAndEveryResult(t *testing.T) {
 		{[]string{"build", "outage"}, time.Hour, errOutage, []string{"5m0s build:"}},
 	} {
 		inBubble(t, func(t *testing.T) {
+			tools := releaseTools(t)
 			ctx, cancel := context.WithTimeout(t.Context(), c.timeout)
 			defer cancel()
 			chat := &AsyncChat{script: c.script, start: time.Now(), cancel: cancel}
-			assert.ErrorIs(t, converseAsync(ctx, chat, releaseTools(t)), c.err)
+			err := converseAsync(ctx, chat, tools, &tool.Pipeline{SkipDependents: true}) // no deploy after a failed test
+			assert.ErrorIs(t, err, c.err)
 			require.Len(t, chat.results, len(c.results))
 			for i, want := range c.results {
 				assert.Contains(t, chat.results[i], want)
@@ -145,17 +146,41 @@ func TestAMissingRecordStallsNoOtherCall(t *testing.T) {
 					}
 					return plan.Call{}, err
 				},
-				Run:      func(context.Context, order) (string, error) { return "", err },
-				ReadOnly: true, // or its failure would skip the weather
+				Run: func(context.Context, order) (string, error) { return "", err },
 			})
 			require.NoError(t, specErr)
 			tools := releaseTools(t)
 			require.NoError(t, tools.Swap(nil, refund))
 			chat := &AsyncChat{script: []string{"build", "refund", "weather"}, start: time.Now()}
-			require.NoError(t, converseAsync(t.Context(), chat, tools))
+			require.NoError(t, converseAsync(t.Context(), chat, tools, new(tool.Pipeline)))
 			assert.Contains(t, chat.results, want)
 		})
 	}
+}
+
+func TestAnAsyncSubAgentKeepsItsCallersPipeline(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		tools := releaseTools(t)
+		chat := &AsyncChat{script: []string{"weather", "failing_test", "deploy"}, start: time.Now()}
+		delegate, err := tool.New(tool.Spec[struct{}, string]{
+			Name: "delegate", MakesCalls: true,
+			Run: func(ctx context.Context, _ struct{}) (string, error) {
+				return "", converseAsync(ctx, chat, tools, new(tool.Pipeline))
+			},
+		})
+		require.NoError(t, err)
+		require.NoError(t, tools.Swap(nil, delegate))
+		policy := func(_ context.Context, c *tool.Invocation) (tool.Verdict, error) {
+			if c.Tool.Name == "weather" {
+				return tool.Verdict{Reason: "no"}, nil
+			}
+			return tool.Verdict{Action: tool.Allow}, nil
+		}
+		caller := &tool.Pipeline{Policy: policy, SkipDependents: true}
+		_, err = caller.Run(t.Context(), tools, []tool.Call{{Name: "delegate"}}, exec.In(domain))
+		require.NoError(t, err)
+		assert.Equal(t, []string{"0s weather:DENIED", "5m0s failing_test:", "5m0s deploy:NOT_RUN"}, chat.results)
+	})
 }
 
 // inBubble gives the test a domain of its own, because a bubble cannot share one.
