@@ -38,6 +38,8 @@ func TestAReadOutsideTheRootFailsWithoutClaims(t *testing.T) {
 			assert.Equal(t, plan.Free(), classes[i], call)
 			assert.True(t, results[i].IsError, call)
 			assert.Contains(t, results[i].Text(), "the root", call)
+			_, err := files.NewWorkspace(root).Preview(t.Context(), &tool.Invocation{Call: call, Arguments: []byte(call.Arguments)})
+			assert.ErrorContains(t, err, "the root", call)
 		}
 	}
 }

@@ -134,6 +134,27 @@ func TestAReviewerWithANewContextSeesTheEarlierEdits(t *testing.T) {
 	})
 }
 
+func TestACancelCanBePassedOnToANewContext(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, start := join(newWorkspace(t), time.Hour), time.Now()
+		review := c.tools["review"]
+		run := review.Run
+		review.Run = func(ctx context.Context, in Args) (string, error) {
+			own, cancel := context.WithCancel(context.Background())
+			defer cancel()
+			stop := context.AfterFunc(ctx, cancel)
+			defer stop()
+			return run(own, in)
+		}
+		c.tools["review"] = review
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		results, _ := c.dispatch(ctx, []Call{read, askingReview})
+		assert.Equal(t, []string{"bread", "context canceled"}, texts(results))
+		assert.Equal(t, time.Minute, time.Since(start))
+	})
+}
+
 func TestReadersNeedTheirKeysBeforeWriters(t *testing.T) {
 	for withoutKeys, want := range map[string]string{"edit": "bread, milk", "read": "bread"} {
 		synctest.Test(t, func(t *testing.T) {
