@@ -64,8 +64,8 @@
 // are empty or repeated. If a cancelled tool does not return within five seconds, no other call
 // starts, and the turn ends with an error.
 //
-// What the user writes goes out with the next request, unless that only continues a turn that
-// Anthropic has paused. It stops nothing by itself: until the model has read it and cancels them,
+// Each request carries the user's new messages, except one that continues a turn that Anthropic has
+// paused. A message stops nothing by itself: until the model has read it and cancels them,
 // queued calls keep starting, and so do those of the response that was under way.
 //
 // With OpenAI, there is no next request while a call of a tool that is not listed as slow is open.

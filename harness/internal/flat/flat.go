@@ -40,9 +40,8 @@ func Schema(schema json.RawMessage, keywords ...string) json.RawMessage {
 	return keepTargets(s, rules)
 }
 
-// keepTargets encodes a schema that has lost the rules. Generators refer from one alternative to a
-// part of another, so in that case the rules also become a definition, which such references then
-// use.
+// keepTargets encodes s, from which the keywords in rules were removed. If a $ref points into one
+// of them, it adds them to $defs and points the reference there.
 func keepTargets(s, rules members) json.RawMessage {
 	const name = "originalTopLevel"
 	var pairs []string

@@ -60,9 +60,9 @@
 // # Outages
 //
 // After an overload, a rate limit, another server error or a failed connection, a request is sent
-// up to eight more times. The pauses add up to at most 40 seconds, unless the server asks for
-// others with Retry-After, which the SDK obeys each time, however long they are. To change the
-// number of retries, give the client the SDK's option WithMaxRetries.
+// up to eight more times. The pauses add up to at most 40 seconds. If the server sends Retry-After,
+// the SDK waits that long instead, without an upper limit. To change the number of retries, give
+// the client the SDK's option WithMaxRetries.
 //
 // That option does not cover a stream that begins and then fails before any text. Such a request is
 // repeated at least three times, and until 30 seconds have passed, with at most 47 seconds of
