@@ -5,7 +5,7 @@ go 1.26.1
 require (
 	github.com/chromedp/cdproto v0.159.0
 	github.com/chromedp/chromedp v0.23.0
-	github.com/keywave-go/keywave v0.0.0-20261227075502-5fd65f3694ce
+	github.com/keywave-go/keywave v0.0.0-20261227082420-432a773213b1
 	github.com/stretchr/testify v1.10.0
 )
 

@@ -4,7 +4,7 @@ go 1.26.1
 
 require (
 	github.com/cloudwego/eino v0.9.22
-	github.com/keywave-go/keywave v0.0.0-20261227075502-5fd65f3694ce
+	github.com/keywave-go/keywave v0.0.0-20261227082420-432a773213b1
 	github.com/stretchr/testify v1.10.0
 )
 
