@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat 7719533d3b7c0b893cc42acd108d8ff5580487ae $(MODULES)
+	.ci/compat 9cd7c86b4b01728f98fb6c0af40a43700cf8e286 $(MODULES)
