@@ -12,7 +12,8 @@
 //
 // Like an errgroup, [Run] stops at the first error, and then returns no results. The tool calls of
 // a model each need a result, whatever happens. Run those with [Each] if you have a tool type of
-// your own, and otherwise with package tool. All three take the same options.
+// your own, and otherwise with package tool. [EachApproved] is Each with a policy that can ask a
+// person. All of them take the same options.
 //
 // Most hosts need only Each and the options [In], [Limit], [Admit] and [GracePeriod]. The types
 // [Lane], [Job] and [Gate] are for authors of frameworks and adapters.

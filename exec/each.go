@@ -17,6 +17,8 @@ import (
 // "Claims that depend on earlier calls" in the package documentation. It can run while the bodies
 // of other calls do.
 //
+// The context of body is cancelled when body returns. For work that must continue, see [Detach].
+//
 // done is called exactly once for each call, in the order of the calls, one at a time, and never
 // after Each has returned. This holds whatever goes wrong, even if an option is invalid. While done
 // runs, no further call starts. Its error says how the call has ended:
@@ -42,7 +44,8 @@ import (
 // or done has panicked. It first cancels the running bodies and waits for them, unless a
 // [GracePeriod] ends that wait.
 //
-// The options are those of Run. [The guide for hosts] adds approvals, questions and sub-agents.
+// The options are those of Run. If a policy or a person must allow your calls, use [EachApproved].
+// [The guide for hosts] says how to declare shells, questions and sub-agents.
 //
 // [The guide for hosts]: https://github.com/keywave-go/keywave/blob/main/tool/HOSTS.md#with-your-own-tool-type
 func Each[C, R any](
@@ -53,18 +56,8 @@ func Each[C, R any](
 	done func(C, R, error),
 	opts ...Option,
 ) error {
-	if done == nil {
-		return fmt.Errorf("%w: Each needs a function for the outcomes", ErrOption)
-	}
-	m := &hostMessage[C, R]{
-		calls: calls, classify: classify, body: body, done: done,
-		outcomes: make([]*Outcome, len(calls)),
-	}
-	// The function given to Admit can panic in NewLane. The calls then get this error.
-	err := errors.New("the lane could not be opened")
-	defer func() { m.deliverRest(err) }()
-	err = m.run(ctx, opts)
-	return err
+	m := &hostMessage[C, R]{calls: calls, classify: classify, body: body, done: done}
+	return m.each(ctx, opts)
 }
 
 // A hostMessage is what the calls of an Each have in common.
@@ -74,10 +67,25 @@ type hostMessage[C, R any] struct {
 	body     func(context.Context, C) (R, error)
 	done     func(C, R, error)
 
+	approver *approver[C] // nil, except in EachApproved
+
 	// The goroutine of the lane writes these, and the caller of Each when the lane has ended. A
 	// body never does, so one that was abandoned cannot change its outcome afterwards.
 	outcomes  []*Outcome // nil: the call has not settled
 	delivered int        // how many calls were passed to done
+}
+
+// each runs the calls, and delivers an outcome for every one of them.
+func (m *hostMessage[C, R]) each(ctx context.Context, opts []Option) error {
+	if m.done == nil {
+		return fmt.Errorf("%w: Each needs a function for the outcomes", ErrOption)
+	}
+	m.outcomes = make([]*Outcome, len(m.calls))
+	// The function given to Admit can panic in NewLane. The calls then get this error.
+	err := errors.New("the lane could not be opened")
+	defer func() { m.deliverRest(err) }()
+	err = m.run(ctx, opts)
+	return err
 }
 
 // run takes the calls through a lane, and returns when that has ended.
@@ -85,17 +93,28 @@ func (m *hostMessage[C, R]) run(ctx context.Context, opts []Option) error {
 	if m.classify == nil || m.body == nil {
 		return fmt.Errorf("%w: Each needs a function for the claims, and a body", ErrOption)
 	}
+	if m.approver != nil && m.approver.approve == nil {
+		return fmt.Errorf("%w: EachApproved needs a function that approves calls", ErrOption)
+	}
 	l, err := NewLane(ctx, opts...)
 	if err != nil {
 		return err
 	}
 	jobs := make([]Job, len(m.calls))
 	for i := range jobs {
-		jobs[i] = hostJob[C, R]{m, i}
+		jobs[i] = m.job(i)
 	}
 	_, _ = l.Submit(jobs...) // it fails only if the lane has, which Wait reports
 	l.Close()
 	return l.Wait()
+}
+
+func (m *hostMessage[C, R]) job(i int) Job {
+	plain := hostJob[C, R]{m, i}
+	if m.approver == nil {
+		return plain
+	}
+	return &askingJob[C, R]{hostJob: plain}
 }
 
 // deliverNext passes the next outcome to done.

@@ -50,13 +50,18 @@ type Call struct {
 	ConcurrencySafe bool    // the call may overlap calls that it does not conflict with
 	Claims          []Claim // the resources that the call uses; ignored unless it is ConcurrencySafe
 
-	// MakesCalls says that the call uses no resource itself, because it only makes nested calls, as
-	// a sub-agent does, or only waits for a person. In a domain of package exec, it holds nothing,
-	// and each nested call takes its own claims.
+	// MakesCalls says that the call holds nothing in a domain of package exec, so that other
+	// conversations do not wait for it. Set it for a call that uses no resource itself: one that only
+	// makes nested calls, as a sub-agent does, or only waits for a person or for background work.
+	// Each nested call takes its own claims.
 	//
 	// Planning ignores this field, so Claims still order the call within its message. Claim all that
 	// the nested calls may use, although they are not checked against it. See
 	// https://github.com/keywave-go/keywave/blob/main/tool/DECLARING.md#sub-agents.
+	//
+	// A call that does use resources, such as a shell command, may set this field too. Without
+	// ConcurrencySafe it still runs alone in its message, but nothing keeps it apart from the calls
+	// of other conversations and sub-agents, and exec.CheckClaims refuses everything that it uses.
 	MakesCalls bool
 }
 

@@ -1,0 +1,118 @@
+package exec
+
+import (
+	"context"
+	"sync/atomic"
+
+	"github.com/keywave-go/keywave/plan"
+)
+
+// EachApproved is [Each] for a host with a policy. Before the body of a call runs, approve decides
+// whether it may, and can ask a person. If approve returns an error or panics, done gets a
+// [*NotRunError] with that cause, and the other calls continue.
+//
+// approve is called at most once for each call, when the earlier calls that it conflicts with have
+// returned. So a policy or a preview sees their changes, as it would in a serial loop. That
+// requires a conflict: a tool that changes what approve allows, such as a switch to a read-only
+// mode, must run alone in its message.
+//
+// The calls are approved one at a time, in the order in which they may start. That is not always
+// the model's order, because a call can pass one that waits for an earlier call. While approve
+// waits for a person, the bodies of approved calls continue, and all other calls of the message
+// wait. approve can run at the same time as classify and done, and as the approve of a nested or
+// concurrent EachApproved. It must return when its context is done, and is not called after a cancel.
+//
+// Until it is approved, a call holds no claims and no permit, so other conversations can still
+// change what approve has seen. Let body repeat the checks that need no question. An approved call
+// takes its claims, and keeps them while it waits for the [Limit]. A call that has waited for
+// approve no longer belongs to a wave, so the default admission acts like [plan.NewKeyed].
+//
+// approve must not change what a call uses, as by rewriting its path. If classify then returns a
+// claim that it did not return before, the call does not run, and the cause is [ErrChanged].
+//
+// [The guide for hosts] has a whole example.
+//
+// [The guide for hosts]: https://github.com/keywave-go/keywave/blob/main/tool/HOSTS.md#run-a-message
+func EachApproved[C, R any](
+	ctx context.Context,
+	calls []C,
+	classify func(C) plan.Call,
+	approve func(context.Context, C) error,
+	body func(context.Context, C) (R, error),
+	done func(C, R, error),
+	opts ...Option,
+) error {
+	m := &hostMessage[C, R]{calls: calls, classify: classify, body: body, done: done}
+	m.approver = &approver[C]{ctx: ctx, approve: approve, last: make(chan struct{})}
+	close(m.approver.last) // the first call has nobody before it
+	return m.each(ctx, opts)
+}
+
+// An approver is what the calls of an EachApproved take turns at.
+type approver[C any] struct {
+	ctx     context.Context // of the whole message
+	approve func(context.Context, C) error
+
+	// last is closed when the latest turn is over. Only the goroutine of the lane uses the field.
+	last chan struct{}
+}
+
+// An askingJob is the [Job] of a call of an EachApproved.
+type askingJob[C, R any] struct {
+	hostJob[C, R]
+
+	turnBegins <-chan struct{} // nil until the call may start
+	turnEnds   chan struct{}
+
+	// refusal is atomic because Settled can read it while an abandoned approve returns.
+	refusal atomic.Pointer[error]
+}
+
+// Prepare gives the call its turn. Approve could not do that: it runs on a goroutine of its own,
+// which the goroutine of a later call can overtake.
+func (j *askingJob[C, R]) Prepare(context.Context) (Decision, error) {
+	if j.turnBegins == nil { // the lane prepares a call again after its approval
+		a := j.message.approver
+		j.turnBegins = a.last
+		j.turnEnds = make(chan struct{})
+		a.last = j.turnEnds
+	}
+	return Ask, nil
+}
+
+func (j *askingJob[C, R]) Approve(ctx context.Context) bool {
+	select {
+	case <-j.turnBegins:
+	case <-ctx.Done():
+		// Ending the turn would let the next call be approved while an earlier one still is. No call
+		// needs it any more, because the lane cancels all waiting calls together.
+		return false
+	}
+	defer close(j.turnEnds)
+	err := j.message.approver.ask(ctx, j.call())
+	if err != nil {
+		j.refusal.Store(&err)
+	}
+	return err == nil
+}
+
+// ask calls approve, unless the call is cancelled.
+func (a *approver[C]) ask(ctx context.Context, call C) error {
+	// A cancel reaches the calls one after another. So it can have ended the previous question
+	// before the context of this call is done.
+	if err := context.Cause(a.ctx); err != nil {
+		return err
+	}
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	return a.approve(ctx, call)
+}
+
+// Settled gives a refused call the error of approve, of which the lane knows nothing.
+func (j *askingJob[C, R]) Settled(ctx context.Context, o Outcome) error {
+	if refusal := j.refusal.Load(); refusal != nil {
+		o.Err = &NotRunError{Call: j.index, Cause: *refusal}
+	}
+	return j.hostJob.Settled(ctx, o)
+}
