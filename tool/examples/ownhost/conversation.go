@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 
 	"golang.org/x/sync/semaphore"
 
@@ -49,12 +50,16 @@ type Conversation struct {
 	model     Model
 	user      User
 	asking    *semaphore.Weighted // is held while the user has a question
+	readOnly  *atomic.Bool        // is shared with the sub-agents, as asking is
 	tools     map[string]Tool
 	history   []Result
 }
 
 func newConversation(w Workspace, model Model, user User) *Conversation {
-	c := &Conversation{workspace: w, model: model, user: user, asking: semaphore.NewWeighted(1)}
+	c := &Conversation{
+		workspace: w, model: model, user: user,
+		asking: semaphore.NewWeighted(1), readOnly: new(atomic.Bool),
+	}
 	c.tools = c.newTools()
 	return c
 }
@@ -80,7 +85,10 @@ func (c *Conversation) subAgent(names ...string) *Conversation {
 	for _, name := range names {
 		tools[name] = c.tools[name]
 	}
-	return &Conversation{workspace: c.workspace, model: c.model, user: c.user, asking: c.asking, tools: tools}
+	return &Conversation{
+		workspace: c.workspace, model: c.model, user: c.user,
+		asking: c.asking, readOnly: c.readOnly, tools: tools,
+	}
 }
 
 // ask puts one question at a time to the user. Two sub-agents could otherwise ask together, and

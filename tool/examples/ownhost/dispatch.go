@@ -10,35 +10,46 @@ import (
 	"github.com/keywave-go/keywave/plan"
 )
 
-// A checkedCall is a call with its tool, or with the reason why it must not run.
-type checkedCall struct {
+// A pendingCall is a call with the preview that the user was shown, if it needs an approval.
+type pendingCall struct {
 	Call
-	tool    Tool
-	refusal error
+	preview string
 }
 
 // dispatch runs the calls of one message. It returns a result for each, even with an error.
 func (c *Conversation) dispatch(ctx context.Context, calls []Call) ([]Result, error) {
-	var checked []checkedCall
+	var pending []*pendingCall
 	for _, call := range calls {
-		tool, refusal := c.check(ctx, call) // asks for an approval, while no call holds claims
-		checked = append(checked, checkedCall{call, tool, refusal})
+		pending = append(pending, &pendingCall{Call: call})
 	}
-	claims := func(call checkedCall) plan.Call {
-		if call.refusal != nil {
+	claims := func(call *pendingCall) plan.Call {
+		tool, found := c.tools[call.Name]
+		if !found {
 			return plan.Free() // it only fails, so no call needs to wait for it
 		}
-		return call.tool.Claims(call.Args)
+		return tool.Claims(call.Args)
 	}
-	run := func(ctx context.Context, call checkedCall) (string, error) {
-		if call.refusal != nil {
-			return "", call.refusal
+	approve := func(ctx context.Context, call *pendingCall) error {
+		preview, err := c.check(call.Call) // the policy: it asks nobody
+		if err != nil || c.tools[call.Name].Preview == nil {
+			return err
 		}
+		call.preview = preview
+		return c.confirm(ctx, preview)
+	}
+	run := func(ctx context.Context, call *pendingCall) (string, error) {
 		defer c.user.Show("ended: " + call.String()) // answer would wait for the earlier calls
-		return call.tool.Run(ctx, call.Args)
+		preview, err := c.check(call.Call)           // again, now that the call holds its claims
+		if err != nil {
+			return "", err
+		}
+		if preview != call.preview {
+			return "", errors.New("the file has changed since the user saw the preview")
+		}
+		return c.tools[call.Name].Run(ctx, call.Args)
 	}
 	var results []Result
-	answer := func(call checkedCall, text string, err error) {
+	answer := func(call *pendingCall, text string, err error) {
 		switch e := err.(type) {
 		case nil:
 		case *exec.NotRunError:
@@ -50,29 +61,35 @@ func (c *Conversation) dispatch(ctx context.Context, calls []Call) ([]Result, er
 		}
 		results = append(results, Result{Call: call.Call, Text: text, Failed: err != nil})
 	}
-	err := exec.Each(ctx, checked, claims, run, answer,
+	err := exec.EachApproved(ctx, pending, claims, approve, run, answer,
 		exec.In(c.workspace.domain),
-		exec.Admit(plan.NewKeyed), // in waves, unrelated calls could wait for a slow sub-agent
 		exec.GracePeriod(5*time.Second),
 	)
 	return results, err
 }
 
-// check returns the tool of a call, or an error if the call must not run.
-func (c *Conversation) check(ctx context.Context, call Call) (Tool, error) {
+// check returns an error if a call must not run now, and otherwise its preview, if it has one.
+func (c *Conversation) check(call Call) (preview string, err error) {
 	tool, found := c.tools[call.Name]
-	if !found {
-		return Tool{}, fmt.Errorf("there is no tool %q", call.Name)
+	switch {
+	case !found:
+		return "", fmt.Errorf("there is no tool %q", call.Name)
+	case tool.Preview == nil:
+		return "", nil
+	case c.readOnly.Load():
+		return "", errors.New("the conversation is read-only")
 	}
-	if !tool.NeedsApproval {
-		return tool, nil
-	}
-	reply, err := c.ask(ctx, "Allow "+call.String()+"?")
+	return tool.Preview(call.Args)
+}
+
+// confirm returns nil if the user allows the change that a preview shows.
+func (c *Conversation) confirm(ctx context.Context, preview string) error {
+	reply, err := c.ask(ctx, "Allow this? "+preview)
 	if err != nil {
-		return Tool{}, fmt.Errorf("the call was not approved: %w", err)
+		return err
 	}
 	if reply != "yes" {
-		return Tool{}, errors.New("the user has rejected the call")
+		return errors.New("the user has rejected the call")
 	}
-	return tool, nil
+	return nil
 }

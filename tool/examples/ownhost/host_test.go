@@ -18,8 +18,8 @@ import (
 func Example() {
 	main()
 	// Unordered output:
-	// [shop] Allow edit("list", ", milk")?
-	// [shop] Allow edit("list", ", tea")?
+	// [shop] Allow this? "list": "bread" becomes "bread, milk"
+	// [shop] Allow this? "list": "bread, milk" becomes "bread, milk, tea"
 	// [shop] ended: edit("list", ", milk")
 	// [shop] ended: edit("list", ", tea")
 	// [shop] ended: read("list", "")
@@ -211,7 +211,7 @@ func TestARefusedCallFailsAndChangesNothing(t *testing.T) {
 		c.user.Ask = func(context.Context, string) (string, error) { return "no", askErr }
 		results, _ := c.send(t, edit, Call{Name: "nope"}, Call{"read", Args{Path: "../list"}}, read)
 		assert.Contains(t, results[0], want)
-		assert.Equal(t, `there is no tool "nope"`, results[1])
+		assert.Equal(t, `The call did not run: there is no tool "nope"`, results[1])
 		assert.Contains(t, results[2], "escapes")
 		assert.Equal(t, "bread", results[3])
 	}

@@ -1,6 +1,6 @@
-// Command ownhost is a small agent host with a tool type of its own, built on [exec.Each]. It runs
-// two scripted conversations in a temporary directory. HOSTS.md, in the directory tool, explains
-// it.
+// Command ownhost is a small agent host with a tool type of its own, built on [exec.EachApproved].
+// It runs two scripted conversations in a temporary directory. HOSTS.md, in the directory tool,
+// explains it.
 package main
 
 import (

@@ -2,15 +2,16 @@ package main
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/keywave-go/keywave/plan"
 )
 
 // A Tool is the host's own tool type. Only Claims is there for keywave.
 type Tool struct {
-	Claims        func(Args) plan.Call
-	Run           func(context.Context, Args) (string, error)
-	NeedsApproval bool
+	Claims  func(Args) plan.Call
+	Run     func(context.Context, Args) (string, error)
+	Preview func(Args) (string, error) // nil for a tool that changes no file, and needs no approval
 }
 
 func (c *Conversation) newTools() map[string]Tool {
@@ -21,13 +22,20 @@ func (c *Conversation) newTools() map[string]Tool {
 			Run:    c.workspace.read,
 		},
 		"edit": {
-			Claims:        func(in Args) plan.Call { return orAlone(root.Writes(in.Path)) },
-			Run:           c.workspace.edit,
-			NeedsApproval: true,
+			Claims:  func(in Args) plan.Call { return orAlone(root.Writes(in.Path)) },
+			Run:     c.workspace.edit,
+			Preview: c.workspace.previewEdit,
 		},
 		"ask_user": {
 			Claims: func(Args) plan.Call { return plan.Call{MakesCalls: true} },
 			Run:    func(ctx context.Context, in Args) (string, error) { return c.ask(ctx, in.Text) },
+		},
+		"read_only": {
+			Claims: func(Args) plan.Call { return plan.Call{MakesCalls: true} },
+			Run: func(context.Context, Args) (string, error) {
+				c.readOnly.Store(true)
+				return "edits are now refused", nil
+			},
 		},
 		"review": {
 			Claims: func(Args) plan.Call {
@@ -64,4 +72,13 @@ func (w Workspace) edit(ctx context.Context, in Args) (string, error) {
 	}
 	err = w.root.WriteFile(in.Path, []byte(old+in.Text), 0o666)
 	return "edited", err
+}
+
+// previewEdit shows the whole file, so the preview is another one after any change of the file.
+func (w Workspace) previewEdit(in Args) (string, error) {
+	old, err := w.root.ReadFile(in.Path)
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("%q: %q becomes %q", in.Path, old, string(old)+in.Text), nil
 }
