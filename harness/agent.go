@@ -142,7 +142,8 @@ func New(ctx context.Context, log *session.Log, config Config) (*Agent, error) {
 // example. If there is a turn already, Ask waits until that has ended.
 //
 // The message is in the log before anything else happens. When ctx is done, the turn is cancelled, and Ask returns the cause. An
-// error can come with the last text of the model: see [ErrLimit] and [ErrCutOff].
+// error can come with the last text of the model: see [ErrLimit] and [ErrCutOff]. If the model ends
+// the turn without any text, the answer is empty, and there is no error.
 //
 // If the turn pauses for a late approval, the error wraps [tool.ErrPending]. An Ask before the
 // [Agent.Answer] cancels the paused turn; [Agent.Note] does not.

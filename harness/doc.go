@@ -16,16 +16,9 @@
 //
 // # Sub-agents
 //
-// A tool can run an agent of its own, which has its own log. Pass the context that the tool's
-// function receives to the sub-agent's [Agent.Ask]. Set MakesCalls in the tool's [tool.Spec], so
-// that the calls of the sub-agent take their own claims.
-//
-// Such a tool runs alone in its message, unless its Classify says what the sub-agent may read or
-// write. Sub-agents whose claims do not conflict then work at the same time. The claims are not
-// enforced on the sub-agent's calls. [The tutorial] explains how to choose them.
-//
-// Give the sub-agent your [Config.Pipeline] too. It does not inherit the outer agent's, so without
-// one it runs every call, even those that the outer policy would deny or ask about.
+// A tool can run an agent of its own, which has its own log. Such a sub-agent inherits the domain
+// from the context of its tool, but neither the policy nor the limits of the outer agent. Copy the
+// one in [the tutorial], which also explains how to declare its tool and keep it in its folder.
 //
 // To limit how many sub-agents work at once, add an [exec.Group] to [Config.Options]. Work that
 // continues after its call has returned needs the context that [exec.Detach] returns.
@@ -110,5 +103,5 @@
 // The next [Agent.Ask] tells the model what has happened. [Agent.Continue] does the same without
 // adding a message from the user.
 //
-// [The tutorial]: https://github.com/keywave-go/keywave/blob/main/tool/DECLARING.md#sub-agents
+// [the tutorial]: https://github.com/keywave-go/keywave/blob/main/tool/DECLARING.md#sub-agents
 package harness

@@ -8,6 +8,7 @@ import (
 	"log"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/session"
@@ -17,7 +18,7 @@ import (
 // A subAgentHost runs a sub-agent for each call of the external tool "delegate".
 type subAgentHost struct {
 	outer  *harness.Agent
-	config harness.Config // of the sub-agents
+	config harness.Config // of the sub-agents; tools with a memory, such as file tools, must not be shared
 	dir    string         // for their logs
 }
 
@@ -51,7 +52,12 @@ func (h subAgentHost) work(ctx context.Context, outer session.Question, id strin
 	if err != nil { // the outer turn stays paused
 		return "", openQuestions(history), err
 	}
-	text, err = h.outer.Answer(ctx, outer.ID, tool.Answer{Result: new(tool.Text(text))})
+	result := tool.Text(text)
+	if strings.TrimSpace(text) == "" {
+		result = tool.Text("The sub-agent has stopped without an answer, so check what it has done.")
+		result.IsError = true
+	}
+	text, err = h.outer.Answer(ctx, outer.ID, tool.Answer{Result: &result})
 	return text, nil, err
 }
 
@@ -95,7 +101,8 @@ func Example_subAgentThatAsks() {
 		log.Fatal(err)
 	}
 	clerk := modelThatCalls("Clerk", "refund", `{"ID": "1"}`)
-	host := subAgentHost{outer, harness.Config{Model: clerk, Tools: refundTools(), Pipeline: pipeline}, dir}
+	config := harness.Config{Model: clerk, Tools: refundTools(), Pipeline: pipeline, MaxSteps: 30}
+	host := subAgentHost{outer, config, dir}
 
 	// The outer turn pauses at delegate, and the sub-agent at its refund.
 	_, err = outer.Ask(ctx, "Order 1 came back.")

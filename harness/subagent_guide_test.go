@@ -32,7 +32,7 @@ func delegatingTools(t *testing.T) *tool.Set {
 		},
 		Run: func(ctx context.Context, in errand) (string, error) {
 			calls := askModel(ctx, in.Text)
-			results, err := tool.Run(ctx, tools, calls) // ctx has the domain, tenant and pipeline
+			results, err := tool.Run(ctx, refundTools(), calls) // its own tools; ctx has the domain, tenant and pipeline
 			return summarize(results), err
 		},
 	})

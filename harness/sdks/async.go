@@ -19,7 +19,7 @@ import (
 // An asyncChat is what a loop with async tools needs besides its client.
 type asyncChat struct {
 	tools tool.Tools
-	slow  []string // the names of the tools that can take minutes; at least one
+	slow  []string // the tools that can take minutes, and those that conflict with them; at least one
 
 	// pipeline has the policy, and should have SkipDependents. If it is nil, a loop that runs inside a
 	// tool keeps the pipeline of that tool's call.

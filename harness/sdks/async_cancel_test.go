@@ -134,3 +134,18 @@ func TestTheIDOfAFinishedCallDoesNotVoidACancel(t *testing.T) {
 		assert.Contains(t, strings.Join(model.FinalResults, "\n"), "deploy was not run")
 	})
 }
+
+func TestOpenAIHearsTheUserOnlyIfAConflictingToolIsListedAsSlow(t *testing.T) {
+	for listed, want := range map[bool]string{true: "build", false: "build deploy test"} {
+		synctest.Test(t, func(t *testing.T) {
+			var started []string
+			chat := stoppable(t, &started)
+			if !listed {
+				chat.slow = []string{"build", "deploy"}
+			}
+			model := oddtools.Responses.Script(t, "b:build d:deploy t:test 1:wait", `2:cancel_calls:{"ids":["d","t"]}`)
+			require.NoError(t, openAIAsyncHost(t, oddtools.Client(model), chat)(t.Context(), "Release."))
+			assert.Equal(t, strings.Fields(want), started)
+		})
+	}
+}

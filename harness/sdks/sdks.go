@@ -50,14 +50,15 @@
 //
 //	chat := asyncChat{
 //		tools:    tools,
-//		slow:     []string{"build", "test", "deploy"},
+//		slow:     []string{"build", "test", "deploy", "status", "edit"}, // also the quick tools that conflict
 //		pipeline: &tool.Pipeline{SkipDependents: true}, // no deploy after a failed test
 //		said:     said,
 //		show:     show,
 //	}
 //
 // Add your policy to that pipeline. For a sub-agent, leave the pipeline out, so that it keeps its
-// caller's, and set SkipDependents there. To share a domain, change asyncChat.open.
+// caller's, and set SkipDependents there. To share a domain, change asyncChat.open. A tool that
+// starts processes must end them after a cancel, as "Keep calls from stalling" in tool/HOSTS.md shows.
 //
 // The loops give the model two more tools, wait and cancel_calls, and answer those themselves,
 // without the pipeline. They return an error if one of your tools has such a name, or if call IDs
@@ -70,8 +71,8 @@
 //
 // With OpenAI, there is no next request while a call of a tool that is not listed as slow is open.
 // One quick read that waits for a deploy then keeps the user from stopping that deploy. So also
-// list as slow every tool whose calls can conflict with slow ones. Eight calls of the listed tools
-// can run at once.
+// list as slow every tool whose calls can conflict with slow ones, including all undeclared tools.
+// Eight calls of the listed tools can run at once.
 //
 // Such a loop returns only when every call has ended. If a request fails, the running and queued
 // calls first finish, and their results are added to the history. Cancel the context to stop them

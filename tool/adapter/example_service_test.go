@@ -47,7 +47,7 @@ func ExampleConfig_service() {
 		RootContext:    rootOf, // like tenantOf, it returns the user's directory
 		RefuseBadCalls: true,
 		Limits:         []adapter.Limit{{Max: 10, Tools: []string{"task"}}}, // for all tenants together
-		Options:        []exec.Option{exec.Tenant(tenantOf), exec.StrictNesting()},
+		Options:        []exec.Option{exec.Tenant(tenantOf)},
 	})
 	if err != nil {
 		log.Fatal(err)

@@ -77,8 +77,9 @@ type Config struct {
 	Observer Observer
 
 	// Options are those of [exec.NewGate]. [exec.Tenant] lets each tenant wait only for its own
-	// calls, [exec.StrictNesting] protects sub-agents, and [exec.In] keeps calls apart from those
-	// of other Guards or processes. [exec.Name] has no effect: each Order gets a unique name.
+	// calls, [exec.StrictNesting] confines the inner calls of a tool without MakesCalls, and
+	// [exec.In] keeps calls apart from those of other Guards or processes. [exec.Name] has no
+	// effect: each Order gets a unique name.
 	Options []exec.Option
 }
 

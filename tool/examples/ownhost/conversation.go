@@ -2,7 +2,9 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 	"sync/atomic"
 
 	"golang.org/x/sync/semaphore"
@@ -64,12 +66,20 @@ func newConversation(w Workspace, model Model, user User) *Conversation {
 	return c
 }
 
+// maxSteps stops a model that keeps making calls. Nobody watches a sub-agent.
+const maxSteps = 100
+
 // work asks the model and runs its calls until it answers.
 func (c *Conversation) work(ctx context.Context, task string) (string, error) {
-	for {
+	for range maxSteps {
 		calls, answer, err := c.model(ctx, task, c.history)
-		if err != nil || len(calls) == 0 {
-			return answer, err
+		switch {
+		case err != nil:
+			return "", err
+		case len(calls) == 0 && strings.TrimSpace(answer) == "":
+			return "", errors.New("the model has stopped without an answer")
+		case len(calls) == 0:
+			return answer, nil
 		}
 		results, err := c.dispatch(ctx, calls)
 		c.history = append(c.history, results...) // also after a cancel: some calls have done their work
@@ -77,6 +87,7 @@ func (c *Conversation) work(ctx context.Context, task string) (string, error) {
 			return "", err
 		}
 	}
+	return "", fmt.Errorf("the model has not finished after %d steps", maxSteps)
 }
 
 // subAgent returns a conversation with a history of its own, and with only the named tools.

@@ -216,3 +216,12 @@ func TestARefusedCallFailsAndChangesNothing(t *testing.T) {
 		assert.Equal(t, "bread", results[3])
 	}
 }
+
+func TestAReviewerThatLoopsOrSaysNothingFails(t *testing.T) {
+	for want, calls := range map[string][]Call{"after 100 steps": {read}, "without an answer": nil} {
+		c := join(newWorkspace(t), 0)
+		c.model = func(context.Context, string, []Result) ([]Call, string, error) { return calls, " ", nil }
+		results, _ := c.send(t, askingReview)
+		assert.Contains(t, results[0], want)
+	}
+}

@@ -1,0 +1,280 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"io/fs"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/fstest"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/session"
+	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/keys"
+)
+
+func Example() {
+	main()
+	// Output:
+	// api/notes: created, 13 bytes, version 82daa7c8495c9882
+	// write was not run: it is not allowed (it could change files that your task does not cover). Nothing was done.
+	// .: 1 matching line
+	// api/notes:1:later: routes
+}
+
+// A project is a host in a directory with some files. Its policy protects every file in a folder
+// named secrets, and its model takes a second for each message.
+type project struct {
+	*host
+	t *testing.T
+
+	mu      sync.Mutex
+	scripts map[string][]session.Message // by task; without a message left, the model says "Done."
+	results map[string][]string          // by task
+}
+
+func newProject(t *testing.T, approve approver) *project {
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(dir, fstest.MapFS{
+		"a/x": {Data: []byte("old")}, "b/y": {Data: []byte("old")}, "secrets/key": {Data: []byte("old")},
+		".git/hooks/sample": {}, ".gitignore": {Data: []byte("*.o\n")},
+	}))
+	root, err := keys.OpenRoot(dir)
+	require.NoError(t, err)
+	t.Cleanup(func() { root.Close() })
+	rules := func(ctx context.Context, c *tool.Invocation) (tool.Verdict, error) {
+		var in struct{ Path string }
+		require.NoError(t, json.Unmarshal(c.Arguments, &in))
+		if strings.Contains(in.Path, "secrets/") {
+			return tool.Verdict{Reason: "it is secret"}, nil
+		}
+		return askBeforeRemoving(ctx, c)
+	}
+	p := &project{t: t, scripts: map[string][]session.Message{}, results: map[string][]string{}}
+	p.host = newHost(root, p.respond, rules, approve)
+	p.started = time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC) // all files are older than the session
+	return p
+}
+
+func (p *project) respond(_ context.Context, r harness.Request) (session.Message, error) {
+	time.Sleep(time.Second)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	first := r.Messages[0].Text()
+	task := first[strings.LastIndex(first, "\n")+1:]
+	for _, result := range r.Messages[len(r.Messages)-1].Results {
+		p.results[task] = append(p.results[task], result.Content[0].Text)
+	}
+	if len(p.scripts[task]) == 0 {
+		return session.Message{Content: tool.Text("Done.").Content}, nil
+	}
+	next := p.scripts[task][0]
+	p.scripts[task] = p.scripts[task][1:]
+	return next, nil
+}
+
+func call(name string, namesAndValues ...string) tool.Call {
+	arguments := map[string]string{}
+	for i := 0; i < len(namesAndValues); i += 2 {
+		arguments[namesAndValues[i]] = namesAndValues[i+1]
+	}
+	data, _ := json.Marshal(arguments)
+	return tool.Call{Name: name, Arguments: string(data)}
+}
+
+func read(path string) tool.Call        { return call("read", "path", path) }
+func write(path, text string) tool.Call { return call("write", "path", path, "content", text) }
+
+func message(calls ...tool.Call) session.Message { return session.Message{Calls: calls} }
+
+// delegate returns the call of a sub-agent with this script. Its task is the name of its folder.
+func (p *project) delegate(name, folder string, script ...session.Message) tool.Call {
+	p.scripts[folder] = script
+	return call(name, "folder", folder, "text", folder)
+}
+
+// lead runs the main agent, and returns the results of its calls.
+func (p *project) lead(script ...session.Message) []string {
+	p.scripts["lead"] = script
+	agent, err := p.newAgent(p.t.Context(), session.OpenMemory(), exec.NewDomain())
+	require.NoError(p.t, err)
+	_, err = agent.Ask(p.t.Context(), "lead")
+	require.NoError(p.t, err)
+	return p.results["lead"]
+}
+
+func (p *project) file(path string) string {
+	data, err := fs.ReadFile(p.root.FS(), path)
+	if err != nil {
+		return "missing"
+	}
+	return string(data)
+}
+
+func inProject(t *testing.T, test func(*testing.T, *project)) {
+	synctest.Test(t, func(t *testing.T) { test(t, newProject(t, reject)) })
+}
+
+func TestWorkersOverlapAndTheReviewerSeesTheirWork(t *testing.T) {
+	inProject(t, func(t *testing.T, p *project) {
+		start := time.Now()
+		results := p.lead(message(
+			p.delegate("work", "a", message(write("a/x", "new"), call("grep", "pattern", "new", "path", "a"))),
+			p.delegate("work", "not/yet", message(write("not/yet/z", "new"), read("b/y"))),
+			p.delegate("review", ".", message(call("grep", "pattern", "new"))),
+		))
+		assert.Equal(t, []string{"Done.", "Done.", "Done."}, results)
+		assert.Contains(t, p.results["a"][1], "a/x:1:new", "a search may read the ignore file above")
+		assert.Contains(t, p.results["not/yet"][1], "old", "reads are not confined")
+		assert.Contains(t, p.results["."][0], "a/x:1:new\nnot/yet/z:1:new")
+		assert.Equal(t, 6*time.Second, time.Since(start), "two requests each: lead, workers, reviewer")
+	})
+}
+
+func TestAnAgentCannotOverwriteAnothersEditFromItsOldText(t *testing.T) {
+	inProject(t, func(t *testing.T, p *project) {
+		worker := p.delegate("work", "a", message(call("edit", "path", "a/x", "old", "old", "new", "edited")))
+		results := p.lead(message(read("a/x")), message(worker), message(write("a/x", "old and more")))
+		assert.Contains(t, results[2], "read it again")
+		assert.Equal(t, "edited", p.file("a/x"))
+	})
+}
+
+func TestAnAgentCannotOverwriteAnothersFileUnread(t *testing.T) {
+	inProject(t, func(t *testing.T, p *project) {
+		p.started = time.Now() // the bubble's clock is years behind that of the files
+		results := p.lead(message(p.delegate("work", "a", message(write("a/new", "first"))), write("a/new", "second")))
+		assert.Contains(t, results[1], "you have not seen all of it")
+		assert.Equal(t, "first", p.file("a/new"))
+	})
+}
+
+func TestThePolicyAppliesToAWorkerInAnyFolder(t *testing.T) {
+	inProject(t, func(t *testing.T, p *project) {
+		p.lead(message(
+			p.delegate("work", "a", message(call("remove", "path", "a/x"))),
+			p.delegate("work", "secrets", message(write("secrets/key", "new"), write("key", "new"))),
+			p.delegate("work", ".git/hooks", message(write(".git/hooks/pre-commit", "new"), write("pre-commit", "new"))),
+		))
+		assert.Contains(t, p.results["a"][0], "rejected")
+		assert.Contains(t, p.results["secrets"][0], "it is secret")
+		assert.Contains(t, p.results[".git/hooks"][0], "git repository")
+		assert.Equal(t, "old", p.file("a/x"))
+		assert.Equal(t, "old", p.file("secrets/key"))
+		assert.Equal(t, "missing", p.file(".git/hooks/pre-commit"))
+	})
+}
+
+func TestALoopingWorkerIsStopped(t *testing.T) {
+	inProject(t, func(t *testing.T, p *project) {
+		var loop []session.Message
+		for range 40 {
+			loop = append(loop, message(read("a/x")))
+		}
+		results := p.lead(message(p.delegate("work", "a", loop...)))
+		assert.Contains(t, results[0], "has not finished")
+		assert.Len(t, p.scripts["a"], 10)
+	})
+}
+
+func TestAnEmptyAnswerIsAnError(t *testing.T) {
+	for _, answer := range []session.Message{{}, {Content: tool.Text("\n").Content}} {
+		inProject(t, func(t *testing.T, p *project) {
+			results := p.lead(message(p.delegate("review", "a", message(read("a/x")), answer)))
+			assert.Contains(t, results[0], "without an answer")
+		})
+	}
+}
+
+func TestASubAgentWritesOnlyWhatItHasClaimed(t *testing.T) {
+	inProject(t, func(t *testing.T, p *project) {
+		require.NoError(t, p.root.Mkdir("a/dir", 0o777))
+		p.lead(message(
+			p.delegate("work", "a", message(
+				write("b/y", "new"), write("a/../b/y", "new"), write("ab", "new"),
+				call("move", "from", "b/y", "to", "a/y"),
+				call("move", "from", "a/dir", "to", "b/dir"), // it is exclusive
+			)),
+			p.delegate("review", "b", message(write("b/y", "new"))),
+		))
+		denied := append(p.results["a"], p.results["b"]...)
+		assert.Len(t, denied, 6)
+		for _, result := range denied {
+			assert.Contains(t, result, "your task does not cover")
+		}
+		assert.Equal(t, "old", p.file("b/y"))
+	})
+}
+
+func TestAFolderOutsideTheWorkspaceIsRefused(t *testing.T) {
+	for _, folder := range []string{"..", "../other", t.TempDir(), "~", ""} {
+		inProject(t, func(t *testing.T, p *project) {
+			results := p.lead(message(p.delegate("work", folder, message(write("b/y", "new")))))
+			assert.Contains(t, results[0], "is not a folder in the workspace")
+			assert.Equal(t, "old", p.file("b/y"))
+		})
+	}
+}
+
+// Such a tool, as run_code is, runs alone in its message.
+func TestTheCallsOfAToolWithoutClaimsAreNotConfined(t *testing.T) {
+	inProject(t, func(t *testing.T, p *project) {
+		var tools *tool.Set
+		program, err := tool.New(tool.Spec[struct{}, string]{
+			Name: "program", MakesCalls: true,
+			Run: func(ctx context.Context, _ struct{}) (string, error) {
+				_, err := tool.Run(ctx, tools, []tool.Call{call("move", "from", "a", "to", "c"), write("secrets/key", "new")})
+				return "", err
+			},
+		})
+		require.NoError(t, err)
+		tools, err = p.newTools(program)
+		require.NoError(t, err)
+		_, err = p.pipeline.Run(t.Context(), tools, []tool.Call{call("program")})
+		require.NoError(t, err)
+		assert.Equal(t, "old", p.file("c/x"))
+		assert.Equal(t, "old", p.file("secrets/key"))
+	})
+}
+
+func TestWorkersAskOneAtATime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var asking atomic.Int32
+		p := newProject(t, func(context.Context, tool.Question) (tool.Answer, error) {
+			assert.EqualValues(t, 1, asking.Add(1))
+			defer asking.Add(-1)
+			time.Sleep(time.Minute)
+			return tool.Answer{Allow: true}, nil
+		})
+		p.lead(message(
+			p.delegate("work", "a", message(call("remove", "path", "a/x"))),
+			p.delegate("work", "b", message(call("remove", "path", "b/y"))),
+		))
+		assert.Equal(t, "missing missing", p.file("a/x")+" "+p.file("b/y"))
+	})
+}
+
+func TestACancelReachesAWorker(t *testing.T) {
+	inProject(t, func(t *testing.T, p *project) {
+		p.scripts["lead"] = []session.Message{message(
+			p.delegate("work", "a", message(write("a/x", "new")), message(write("a/late", "new"))),
+		)}
+		ctx, cancel := context.WithTimeout(t.Context(), 2500*time.Millisecond)
+		defer cancel()
+		agent, err := p.newAgent(ctx, session.OpenMemory(), exec.NewDomain())
+		require.NoError(t, err)
+		_, err = agent.Ask(ctx, "lead")
+		assert.ErrorIs(t, err, context.DeadlineExceeded)
+		assert.Equal(t, "new missing", p.file("a/x")+" "+p.file("a/late"))
+	})
+}
