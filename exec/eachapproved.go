@@ -18,17 +18,23 @@ import (
 //
 // The calls are approved one at a time, in the order in which they may start. That is not always
 // the model's order, because a call can pass one that waits for an earlier call. While approve
-// waits for a person, the bodies of approved calls continue, and all other calls of the message
-// wait. approve can run at the same time as classify and done, and as the approve of a nested or
-// concurrent EachApproved. It must return when its context is done, and is not called after a cancel.
+// waits for a person, the approved calls continue. All other calls of the message wait, even those
+// that need no question. To stop them after a rejection, cancel ctx in approve, before it returns.
 //
-// Until it is approved, a call holds no claims and no permit, so other conversations can still
-// change what approve has seen. Let body repeat the checks that need no question. An approved call
-// takes its claims, and keeps them while it waits for the [Limit]. A call that has waited for
-// approve no longer belongs to a wave, so the default admission acts like [plan.NewKeyed].
+// approve is not called after a cancel. It should return [context.Cause] when its context is done.
+// If it does not, a [GracePeriod] ends the wait for it, and it can outlive EachApproved.
 //
-// approve must not change what a call uses, as by rewriting its path. If classify then returns a
-// claim that it did not return before, the call does not run, and the cause is [ErrChanged].
+// Until it is approved, a call holds no claims and no permit. So approve must read safely: it can
+// see the unfinished change of another conversation, and runs at the same time as classify, done,
+// other bodies, and the approve of a sub-agent. What it has seen can also change before the body
+// starts, so let body repeat the checks that need no question.
+//
+// If classify returns a new claim after the approval, the call does not run, and the cause is
+// [ErrChanged]. That happens if approve rewrites the call's path, or if somebody replaces its file
+// with a link while the question is open.
+//
+// The options are those of Each, with two differences. The default admission acts like
+// [plan.NewKeyed]. And an approved call takes its claims even if it must still wait for the [Limit].
 //
 // [The guide for hosts] has a whole example.
 //

@@ -47,6 +47,13 @@ func TestAModeAppliesToTheLaterCallsOfItsMessage(t *testing.T) {
 	}
 }
 
+func TestTheModeRefusesAToolWithoutAPreview(t *testing.T) {
+	c := join(newWorkspace(t), 0)
+	shell := c.add("shell", plan.Call{}, func(context.Context) {})
+	results, _ := c.send(t, shell, Call{Name: "read_only"}, shell, read)
+	assert.Equal(t, []string{"ok", "edits are now refused", "The call did not run: the conversation is read-only", "bread"}, results)
+}
+
 func TestAnApprovalDoesNotOutliveItsPreviewOrTheMode(t *testing.T) {
 	for _, tt := range []struct {
 		meanwhile  func(*testing.T, *Conversation)

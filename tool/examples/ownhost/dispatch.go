@@ -10,7 +10,7 @@ import (
 	"github.com/keywave-go/keywave/plan"
 )
 
-// A pendingCall is a call with the preview that the user was shown, if it needs an approval.
+// A pendingCall is a call with the preview for which it was approved.
 type pendingCall struct {
 	Call
 	preview string
@@ -31,15 +31,16 @@ func (c *Conversation) dispatch(ctx context.Context, calls []Call) ([]Result, er
 	}
 	approve := func(ctx context.Context, call *pendingCall) error {
 		preview, err := c.check(call.Call) // the policy: it asks nobody
-		if err != nil || c.tools[call.Name].Preview == nil {
+		call.preview = preview
+		if err != nil || !c.tools[call.Name].NeedsApproval {
 			return err
 		}
-		call.preview = preview
-		return c.confirm(ctx, preview)
+		return c.confirm(ctx, call)
 	}
 	run := func(ctx context.Context, call *pendingCall) (string, error) {
-		defer c.user.Show("ended: " + call.String()) // answer would wait for the earlier calls
-		preview, err := c.check(call.Call)           // again, now that the call holds its claims
+		defer c.user.Show("ended: " + call.String())
+
+		preview, err := c.check(call.Call) // again, now that the call holds its claims
 		if err != nil {
 			return "", err
 		}
@@ -74,17 +75,17 @@ func (c *Conversation) check(call Call) (preview string, err error) {
 	switch {
 	case !found:
 		return "", fmt.Errorf("there is no tool %q", call.Name)
+	case c.readOnly.Load() && !tool.ReadOnly:
+		return "", errors.New("the conversation is read-only")
 	case tool.Preview == nil:
 		return "", nil
-	case c.readOnly.Load():
-		return "", errors.New("the conversation is read-only")
 	}
 	return tool.Preview(call.Args)
 }
 
-// confirm returns nil if the user allows the change that a preview shows.
-func (c *Conversation) confirm(ctx context.Context, preview string) error {
-	reply, err := c.ask(ctx, "Allow this? "+preview)
+// confirm returns nil if the user allows a call.
+func (c *Conversation) confirm(ctx context.Context, call *pendingCall) error {
+	reply, err := c.ask(ctx, "Allow "+call.String()+"? "+call.preview)
 	if err != nil {
 		return err
 	}

@@ -18,8 +18,8 @@ import (
 func Example() {
 	main()
 	// Unordered output:
-	// [shop] Allow this? "list": "bread" becomes "bread, milk"
-	// [shop] Allow this? "list": "bread, milk" becomes "bread, milk, tea"
+	// [shop] Allow edit("list", ", milk")? "bread" becomes "bread, milk"
+	// [shop] Allow edit("list", ", tea")? "bread, milk" becomes "bread, milk, tea"
 	// [shop] ended: edit("list", ", milk")
 	// [shop] ended: edit("list", ", tea")
 	// [shop] ended: read("list", "")

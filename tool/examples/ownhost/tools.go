@@ -9,26 +9,32 @@ import (
 
 // A Tool is the host's own tool type. Only Claims is there for keywave.
 type Tool struct {
-	Claims  func(Args) plan.Call
-	Run     func(context.Context, Args) (string, error)
-	Preview func(Args) (string, error) // nil for a tool that changes no file, and needs no approval
+	Claims func(Args) plan.Call
+	Run    func(context.Context, Args) (string, error)
+
+	ReadOnly      bool // it may run in read-only mode
+	NeedsApproval bool
+	Preview       func(Args) (string, error) // optional; must give the same text for the same state
 }
 
 func (c *Conversation) newTools() map[string]Tool {
 	root := c.workspace.root
 	return map[string]Tool{
 		"read": {
-			Claims: func(in Args) plan.Call { return orAlone(root.Reads(in.Path)) },
-			Run:    c.workspace.read,
+			Claims:   func(in Args) plan.Call { return orAlone(root.Reads(in.Path)) },
+			Run:      c.workspace.read,
+			ReadOnly: true,
 		},
 		"edit": {
-			Claims:  func(in Args) plan.Call { return orAlone(root.Writes(in.Path)) },
-			Run:     c.workspace.edit,
-			Preview: c.workspace.previewEdit,
+			Claims:        func(in Args) plan.Call { return orAlone(root.Writes(in.Path)) },
+			Run:           c.workspace.edit,
+			NeedsApproval: true,
+			Preview:       c.workspace.previewEdit,
 		},
 		"ask_user": {
-			Claims: func(Args) plan.Call { return plan.Call{MakesCalls: true} },
-			Run:    func(ctx context.Context, in Args) (string, error) { return c.ask(ctx, in.Text) },
+			Claims:   func(Args) plan.Call { return plan.Call{MakesCalls: true} },
+			Run:      func(ctx context.Context, in Args) (string, error) { return c.ask(ctx, in.Text) },
+			ReadOnly: true,
 		},
 		"read_only": {
 			Claims: func(Args) plan.Call { return plan.Call{MakesCalls: true} },
@@ -36,6 +42,7 @@ func (c *Conversation) newTools() map[string]Tool {
 				c.readOnly.Store(true)
 				return "edits are now refused", nil
 			},
+			ReadOnly: true,
 		},
 		"review": {
 			Claims: func(Args) plan.Call {
@@ -46,6 +53,7 @@ func (c *Conversation) newTools() map[string]Tool {
 			Run: func(ctx context.Context, in Args) (string, error) {
 				return c.subAgent("read", "ask_user").work(ctx, in.Text)
 			},
+			ReadOnly: true,
 		},
 	}
 }
@@ -80,5 +88,5 @@ func (w Workspace) previewEdit(in Args) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("%q: %q becomes %q", in.Path, old, string(old)+in.Text), nil
+	return fmt.Sprintf("%q becomes %q", old, string(old)+in.Text), nil
 }
