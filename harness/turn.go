@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/keywave-go/keywave/harness/internal/deadline"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -144,13 +145,22 @@ func (t *turn) run(first stepFunc) (answer string, err error) {
 	}
 	if t.ctx.Err() != nil {
 		t.recordCancel()
-		reason, err = session.EndCancelled, context.Cause(t.ctx)
+		reason, err = session.EndCancelled, t.cause(err)
 	}
 	text := ""
 	if err != nil {
 		text = err.Error()
 	}
 	return t.answer, errors.Join(err, t.end(t.ctx, reason, text))
+}
+
+// cause returns why the turn was cancelled, given the error of its last step. That error counts
+// only if it adds the model's last failure to a deadline.
+func (t *turn) cause(stepErr error) error {
+	if withFailure, ok := errors.AsType[*deadline.Error](stepErr); ok {
+		return withFailure
+	}
+	return context.Cause(t.ctx)
 }
 
 // withdraw removes a message that was not delivered.

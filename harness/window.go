@@ -39,7 +39,7 @@ func (s *step) ask(r Request) (session.Message, error) {
 			}
 			worthTrying := refused != nil || sizeOf(Request{Messages: r.Messages}).tokens() >= minSuspectTokens
 			mayBeTooLong := got.tooLong() || got.unexplained() && worthTrying
-			if !mayBeTooLong {
+			if !mayBeTooLong || s.ctx.Err() != nil {
 				return got.failure()
 			}
 			if refused == nil {

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 	"unicode/utf8"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/internal/deadline"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -247,4 +249,20 @@ func BenchmarkLateSteps(b *testing.B) {
 			b.ReportMetric(float64(late)/float64(early), "late/early")
 		})
 	}
+}
+
+func TestADeadlineKeepsAFailureThatReadsLikeAnExcessLength(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		model := func(ctx context.Context, _ harness.Request) (session.Message, error) {
+			<-ctx.Done()
+			return session.Message{}, deadline.Cause(ctx, errors.New("429: prompt is too long for your quota"))
+		}
+		agent, err := harness.New(t.Context(), session.OpenMemory(), harness.Config{Model: model})
+		require.NoError(t, err)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		_, err = agent.Ask(ctx, strings.Repeat("Go on. ", 1000))
+		assert.ErrorIs(t, err, context.DeadlineExceeded)
+		assert.ErrorContains(t, err, "your quota")
+	})
 }

@@ -15,6 +15,7 @@ var (
 	aboutImageFault  = regexp.MustCompile(`(?i)\bload|decod|identify|format|valid|corrupt|truncated|too large`)
 	aboutImageCount  = regexp.MustCompile(`(?i)(many|multiple|number of)[ -](\w+ )?image|\d images|image count|` +
 		`data-uri per request|(at most|more than|up to|only|only supports?) (\d+|one|a single) image`)
+	aboutLimit         = regexp.MustCompile(`(?i)many|maximum|limit|at most|more than|up to|only`)
 	aboutMissingVision = regexp.MustCompile(
 		`(?i)(^images|image inputs?|image_url|vision( add-on)?) (is|are) (not|only) (supported|enabled|loaded)|` +
 			`(support|required for) image input|not support (images\s*([.,]|$)|vision|multimodal)|` +
@@ -25,15 +26,19 @@ var badRequestStatuses = []int{
 	http.StatusBadRequest, http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity,
 }
 
-// leaveOutImages changes refused or w if err may be about the images that were sent, and reports
-// whether it has done so.
+// leaveOutImages changes refused or w if err may be about the images that were sent. It reports
+// whether another request is worth a try.
 func (m *model) leaveOutImages(err error, sent *prompt, refused *omit.Parts, w *workarounds) bool {
 	s, isRefusal := refusalIn(err)
 	if !isRefusal || w.has(noImages) || !mayBeAboutImages.Match(s.body) {
 		return false
 	}
 	found := addRefusedImages(refused, s, sent)
-	if found {
+	switch {
+	case found && len(refused.Files) == 0:
+		m.notify(err, "at once")
+		return true
+	case found:
 		m.notify(err, "without some images")
 		return true
 	}
@@ -48,7 +53,8 @@ func (m *model) leaveOutImages(err error, sent *prompt, refused *omit.Parts, w *
 	return true
 }
 
-// addRefusedImages adds the images that must stay out for good, and reports whether there were any.
+// addRefusedImages adds the images that must stay out for good. It reports whether there were any,
+// or whether the same request must fail once more to show that.
 func addRefusedImages(refused *omit.Parts, s *serverError, sent *prompt) bool {
 	// Other statuses, such as those for credit and timeouts, have causes that pass. So can 500, but
 	// local servers also use it for a damaged image.
@@ -57,13 +63,24 @@ func addRefusedImages(refused *omit.Parts, s *serverError, sent *prompt) bool {
 		return false
 	}
 	blamesRequest := isBadRequest || aboutImageFault.MatchString(s.cause())
+	var leaveOut func(older, newer []string) bool
+	explaining := sent.newImages
 	switch {
 	case aboutMissingVision.MatchString(s.cause()):
 		return false
+	case s.says(aboutImageCount) && s.says(aboutLimit):
+		leaveOut = refused.MakeRoom
 	case s.says(aboutImageCount):
-		return refused.MakeRoom(sent.olderImages, sent.newImages)
+		// An error such as a timeout can mention the number too, so new images do not explain it.
+		leaveOut, explaining = refused.MakeRoom, nil
 	case s.says(aboutImages) && blamesRequest:
-		return refused.Suspect(sent.olderImages, sent.newImages)
+		leaveOut = refused.Suspect
+	default:
+		return false
 	}
-	return false
+	repeats := refused.RepeatFirst(sent.olderImages, explaining)
+	if repeats {
+		return true
+	}
+	return leaveOut(sent.olderImages, sent.newImages)
 }

@@ -116,6 +116,9 @@ func TestOnlyRefusedImagesStayOut(t *testing.T) {
 			"This model does not support images larger than 8000 pixels.",
 		}},
 		{"X", "a X b", "a:1 a:2 ab:1", 500, []string{"Failed to load image or audio file", "image: unknown format"}},
+		{"X", "a X b", "a:1 a:2 ab:1", 415, []string{"The image cannot be used."}},
+		{"X", "a X b", "a:1 a:2 ab:1", 422, []string{"The image cannot be used."}},
+		{"...", "ab c", "ab:1 c:3", 400, []string{"This model takes 2 images."}},
 		{"...", "a b c d efg", "a:1 ab:1 c:2 cd:1 cd:3", 400, []string{
 			"Exceeded maximum number of images (2) allowed in the request.",
 			"Exceeded limit on max data-uri per request: 2",

@@ -13,6 +13,9 @@
 // If a response without calls has commentary before its final answer, the text of the message is
 // that answer alone. The commentary is still streamed, stored, and sent back to the same server.
 //
+// A call that the model writes as text, such as <tool_call>…, counts as its answer and does not run,
+// so check the chat template and the tool parser of a local server if you see one.
+//
 // On Azure, set [Config.API] to [Responses], because newer models take tools only through that API.
 //
 // Ollama drops the beginning of a conversation that exceeds its window, which can be as small as
@@ -41,7 +44,8 @@
 // times. At a rate limit it is sent up to eight times, over two minutes or more. If text of the
 // answer has arrived, the message ends there instead, and is marked as cut off. An answer can have
 // 4 MiB. Errors wrap [ErrUnavailable], [ErrTooManyTools] or [harness.ErrTooLong] where these apply.
-// Each pause is lengthened at random by up to a half, so that agents do not retry in step.
+// Each pause is lengthened at random by up to a half, so that agents do not retry in step. If the
+// deadline of the turn ends the retries, its error also names the last failure.
 //
 // An answer is judged by [github.com/keywave-go/keywave/tool.ParseCalls]. So one with several
 // choices, or with the legacy function_call, is an error.
@@ -61,7 +65,10 @@
 // the server can no longer verify some reasoning, all reasoning up to that point is left out.
 //
 // The log records these parts, so that later requests leave out the same ones at once. Later images
-// and reasoning are sent as usual, and another model or host gets all images again.
+// and reasoning are sent as usual, and another model or host gets all images again. Because that
+// lasts, one error costs no image that the server has accepted before, unless it says that the new
+// ones exceed a limit on their number. And if the server fails with a status such as 500, reasoning
+// is left out only after the usual retries.
 //
 // Schemas are always completed as the doc of Tool in package tool describes. Arguments are still
 // checked against the schema of the tool.
@@ -81,6 +88,7 @@ import (
 	"time"
 
 	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/internal/deadline"
 	"github.com/keywave-go/keywave/harness/internal/omit"
 	"github.com/keywave-go/keywave/harness/session"
 )
@@ -170,6 +178,7 @@ func (m *model) describe(err error) string {
 func (m *model) generate(ctx context.Context, r harness.Request) (session.Message, error) {
 	w := workarounds(m.learned.Load())
 	var refused omit.Parts
+	var lastFailure error
 	for attempt := 1; ; {
 		p := m.newPrompt(r, refused.Files)
 		body, err := m.request(p.Request, w)
@@ -179,23 +188,24 @@ func (m *model) generate(ctx context.Context, r harness.Request) (session.Messag
 		a := answer{stream: r.Stream, leftOut: m.omissionsFor(p, w)}
 		err = m.ask(ctx, body, &a)
 		if ctx.Err() != nil {
-			return session.Message{}, context.Cause(ctx)
+			return session.Message{}, deadline.Cause(ctx, lastFailure)
 		}
 		if err == nil || a.addRefusedCall(err) {
 			m.learned.Or(uint32(w & simpleIDs)) // only now it is known that they help
 			return m.message(&a)
 		}
+		lastFailure = m.fail(err, kindOf(err))
 		pause, again := pauseAfter(err, attempt)
 		if a.text.Len() > 0 || !again && len(a.calls) > 0 {
 			a.reason, a.endCode = m.describe(err), codeOf(err)
 			return m.message(&a) // it counts as cut off
 		}
-		if next := m.workAround(err, p.Request, w, body); next != w {
+		if next := m.workAround(err, p.Request, w, body, again); next != w {
 			w = next
 			continue
 		}
-		hasFewerImages := m.leaveOutImages(err, p, &refused, &w)
-		if hasFewerImages {
+		mayBeImages := m.leaveOutImages(err, p, &refused, &w)
+		if mayBeImages {
 			continue
 		}
 		if !again && m.simpleIDsMayHelp(err, p.Request, w, body) {
@@ -204,14 +214,14 @@ func (m *model) generate(ctx context.Context, r harness.Request) (session.Messag
 			continue
 		}
 		if !again {
-			return session.Message{}, m.fail(err, kindOf(err))
+			return session.Message{}, lastFailure
 		}
 		m.notify(err, fmt.Sprint("in ", pause.Round(time.Second)))
 		select {
 		case <-time.After(pause):
 			attempt++
 		case <-ctx.Done():
-			return session.Message{}, context.Cause(ctx)
+			return session.Message{}, deadline.Cause(ctx, lastFailure)
 		}
 	}
 }

@@ -49,16 +49,23 @@ var refusals = []struct {
 			`(extra_forbidden|extra inputs|unknown name).{0,100}(reasoning|reasoning_content|thought_signature)\b`)},
 }
 
+// unreadableCall matches the errors of llama.cpp, Ollama and Groq for a call of the model that they
+// cannot parse. These quote the call, which can mention images or reasoning for any reason.
+var unreadableCall = regexp.MustCompile(`(?i)pars(e|ing) (tool.call|input at pos)|tool.call parsing|tool_use_failed`)
+
 // refusalIn returns the error of the server, if a change to the request may help against it. Some
 // servers refuse with 400, others with 500. The agent has a better remedy for excess length.
 func refusalIn(err error) (s *serverError, isRefusal bool) {
 	s, ok := errors.AsType[*serverError](err)
-	return s, ok && s.status != http.StatusTooManyRequests && kindOf(s) != harness.ErrTooLong
+	if !ok || s.says(unreadableCall) {
+		return nil, false
+	}
+	return s, s.status != http.StatusTooManyRequests && kindOf(s) != harness.ErrTooLong
 }
 
 // workAround adds a workaround for an error to w, if there is one that changes the request that
-// was sent.
-func (m *model) workAround(err error, r harness.Request, w workarounds, sent []byte) workarounds {
+// was sent. mayPass says that the same request would otherwise be sent again after a pause.
+func (m *model) workAround(err error, r harness.Request, w workarounds, sent []byte, mayPass bool) workarounds {
 	s, isRefusal := refusalIn(err)
 	if !isRefusal {
 		return w
@@ -66,6 +73,9 @@ func (m *model) workAround(err error, r harness.Request, w workarounds, sent []b
 	for _, refusal := range refusals {
 		if !refusal.wording.Match(s.body) {
 			continue
+		}
+		if refusal.change == noStaleReasoning && mayPass {
+			continue // the log would record it for good, so the ordinary retries come first
 		}
 		if body, _ := m.request(r, w|refusal.change); !bytes.Equal(body, sent) {
 			if refusal.lasts {

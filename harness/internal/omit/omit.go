@@ -16,7 +16,7 @@ import (
 // and the cache and the thinking would be lost each time.
 //
 // The methods take the files of the rejected request: the older ones, which come before the model's
-// last answer, and the newer ones. They report whether the next request will differ.
+// last answer, and the newer ones. They report whether another request is worth a try.
 type Parts struct {
 	Files    []string `json:"files,omitempty"`    // see [Keys]
 	Thinking bool     `json:"thinking,omitempty"` // all thinking before that answer
@@ -25,6 +25,20 @@ type Parts struct {
 	// others go for good, or two different errors could take turns for ever.
 	suspected []string
 	displaced []string
+
+	repeated bool // see RepeatFirst
+}
+
+// RepeatFirst reports whether the request should be sent again as it was, before any file is left
+// out. That is so once, if no newer file can explain the rejection. The server has accepted the
+// older ones before, so the error may pass, and they would be left out for good.
+func (p *Parts) RepeatFirst(older, newer []string) bool {
+	isFirstRejection := !p.repeated && len(p.Files) == 0
+	if !isFirstRejection || len(older) == 0 || len(newer) > 0 {
+		return false
+	}
+	p.repeated = true
+	return true
 }
 
 // Suspect leaves out files because one of them is damaged or too large. The older ones have usually

@@ -55,7 +55,8 @@
 //   - If the output does not match a strict schema, the answer counts as cut off, and no call runs.
 //   - If the API rejects an image or a PDF, the files that Claude has not seen yet are replaced by a
 //     short notice, in this and all later requests. If that does not help, the older files are
-//     replaced too. If there are too many files or PDF pages, the older ones are replaced first.
+//     replaced too. If there are too many files or PDF pages, the older ones are replaced first. If
+//     the request has no new file, it is first repeated once, because the error may pass.
 //
 // # Outages
 //
@@ -67,6 +68,8 @@
 // That option does not cover a stream that begins and then fails before any text. Such a request is
 // repeated at least three times, and until 30 seconds have passed, with at most 47 seconds of
 // pauses. If both kinds of failure alternate, the pauses can add up to three minutes.
+//
+// If the deadline of the turn comes first, its error also names the last failure.
 //
 // # Limits
 //

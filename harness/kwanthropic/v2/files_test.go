@@ -175,3 +175,32 @@ func TestTwoLimitsOnFilesDoNotTakeTurnsForEver(t *testing.T) {
 	mustAsk(t, newLog(t), c.model(plain), nil, huge, image)
 	assert.Len(t, c.refusals, 2)
 }
+
+func TestAcceptedFilesSurviveOneRejection(t *testing.T) {
+	for _, refusal := range []string{"Could not process image", "too many images", "A maximum of 100 PDF pages"} {
+		image, document := png("a"), pdf("b", 1)
+		c, log := &claude{t: t}, newLog(t)
+		mustAsk(t, log, c.model(plain), nil, image, document)
+		c.reject = func(string) string {
+			c.reject = nil
+			return refusal
+		}
+		mustAsk(t, log, c.model(plain), nil)
+		mustAsk(t, log, c.model(plain), nil)
+		assert.Len(t, c.refusals, 1)
+		assert.Contains(t, c.last(), sentAs(image))
+		assert.Contains(t, c.last(), sentAs(document))
+		assert.Equal(t, 2, c.thinking)
+		assert.NotContains(t, encode(log.Messages()), "leftOut")
+	}
+}
+
+func TestAnAcceptedImageIsLeftOutAfterTwoRejections(t *testing.T) {
+	c, log := &claude{t: t}, newLog(t)
+	mustAsk(t, log, c.model(plain), nil, png("bad"))
+	c.reject = rejecting(png("bad"))
+	mustAsk(t, log, c.model(plain), nil)
+	mustAsk(t, log, c.model(plain), nil)
+	assert.Len(t, c.refusals, 2)
+	assert.Zero(t, images(c.last()))
+}

@@ -13,6 +13,7 @@ import (
 	"github.com/anthropics/anthropic-sdk-go/v2/option"
 
 	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/internal/deadline"
 	"github.com/keywave-go/keywave/harness/internal/omit"
 	"github.com/keywave-go/keywave/harness/internal/toolong"
 	"github.com/keywave-go/keywave/harness/session"
@@ -36,12 +37,17 @@ func New(messages anthropic.MessageService, params anthropic.MessageNewParams) h
 	messages.Options = append(defaults, messages.Options...)
 	return func(ctx context.Context, r harness.Request) (session.Message, error) {
 		e := &exchange{service: messages, params: params, request: r}
+		if _, hasDeadline := ctx.Deadline(); hasDeadline {
+			// It comes first, so that it also sees the errors of the client's own middleware.
+			noting := []option.RequestOption{noteFailures(ctx, e.noteFailure)}
+			e.service.Options = append(noting, messages.Options...)
+		}
 		err := e.run(ctx)
 		switch {
 		case err == nil:
 			return e.message()
 		case ctx.Err() != nil:
-			return session.Message{}, context.Cause(ctx)
+			return session.Message{}, deadline.Cause(ctx, e.lastFailure)
 		case errors.Is(err, ErrRefused): // Anthropic says to discard what came before a refusal
 			return session.Message{}, fmt.Errorf("kwanthropic: %w", err)
 		case e.text.Len() > 0: // the user has seen the text, so the conversation must have it too
@@ -75,7 +81,8 @@ type exchange struct {
 	prompt  *prompt    // that the API has accepted
 	leftOut omit.Parts // what this exchange had to leave out for that
 
-	containerIsGone bool // the API has rejected the container of the last answer
+	containerIsGone bool  // the API has rejected the container of the last answer
+	lastFailure     error // of an attempt, for the error after a deadline
 
 	// The answer so far. It has several parts if Claude has paused.
 	text    strings.Builder
@@ -83,6 +90,8 @@ type exchange struct {
 	usage   session.Usage
 	last    *part
 }
+
+func (e *exchange) noteFailure(err error) { e.lastFailure = fmt.Errorf("kwanthropic: %w", err) }
 
 // run asks until the answer is complete.
 func (e *exchange) run(ctx context.Context) error {
@@ -148,7 +157,7 @@ func (e *exchange) ask(ctx context.Context) error {
 		e.text.WriteString(text)
 		e.request.Stream(text)
 	}
-	p, err := receive(ctx, e.service, e.prompt.continuing(e.content), show)
+	p, err := receive(ctx, e.service, e.prompt.continuing(e.content), show, e.noteFailure)
 	if p != nil {
 		e.count(p.Usage)
 	}
@@ -208,7 +217,8 @@ func (e *exchange) textMessage() session.Message {
 
 // native returns what the log keeps of the answer, with these blocks.
 func (e *exchange) native(content []block) json.RawMessage {
-	n := native{Prefix: e.prompt.digest(), Container: e.prompt.container, LeftOut: e.leftOut}
+	n := native{Prefix: e.prompt.digest(), Container: e.prompt.container}
+	n.LeftOut.Files, n.LeftOut.Thinking = e.leftOut.Files, e.leftOut.Thinking
 	if e.hasFilledWindow() {
 		n.FilledWindowOf = string(e.params.Model)
 	}

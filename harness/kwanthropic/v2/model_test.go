@@ -2,6 +2,7 @@ package kwanthropic_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
@@ -211,7 +212,7 @@ func TestACancelEndsTheWaitForARetry(t *testing.T) {
 		defer cancel()
 		start := time.Now()
 		_, err := c.model(plain)(ctx, harness.Request{Messages: hello})
-		assert.Equal(t, stopped, err)
+		assert.ErrorIs(t, err, stopped)
 		assert.Equal(t, time.Second/2, time.Since(start))
 	})
 }
@@ -298,4 +299,21 @@ func TestASchemaWithoutAlternativesAtTheTopIsUnchanged(t *testing.T) {
 	_, err := c.model(plain)(t.Context(), harness.Request{Messages: hello, Tools: tools, Stream: func(string) {}})
 	require.NoError(t, err)
 	assert.Contains(t, c.last(), schema)
+}
+
+func TestEveryKindOfAlternativesAtTheTopIsFlattened(t *testing.T) {
+	for _, keyword := range []string{"allOf", "anyOf", "oneOf"} {
+		schema := `{"type":"object","` + keyword + `":[{"properties":{"a":{"type":"string"}}}]}`
+		c, tools := &claude{t: t}, []*tool.Tool{{Name: "t", Parameters: []byte(schema)}}
+		_, err := c.model(plain)(t.Context(), harness.Request{Messages: hello, Tools: tools, Stream: func(string) {}})
+		require.NoError(t, err)
+		var request struct {
+			Tools []struct {
+				Schema object `json:"input_schema"`
+			}
+		}
+		require.NoError(t, json.Unmarshal([]byte(c.last()), &request))
+		assert.NotContains(t, request.Tools[0].Schema, keyword)
+		assert.Contains(t, request.Tools[0].Schema["properties"], "a")
+	}
 }

@@ -16,8 +16,8 @@ var (
 	aboutPages     = regexp.MustCompile(`(?i)PDF pages`)
 )
 
-// addRejected adds to o what the API may have rejected in a prompt. It reports whether there was
-// anything to add, so that the next request will differ.
+// addRejected adds to o what the API may have rejected in a prompt. It reports whether another
+// request is worth a try.
 func addRejected(o *omit.Parts, err error, sent *prompt) bool {
 	reason, rejected := rejectionIn(err)
 	switch {
@@ -31,16 +31,23 @@ func addRejected(o *omit.Parts, err error, sent *prompt) bool {
 		return true
 	case !aboutFiles.MatchString(reason):
 		return false
-	case aboutPages.MatchString(reason):
-		return o.MakeRoom(sent.pdfsAmong(sent.olderFiles), sent.pdfsAmong(sent.newFiles))
-	case aboutFileCount.MatchString(reason):
-		return o.MakeRoom(sent.olderFiles, sent.newFiles)
+	}
+	older, newer := sent.olderFiles, sent.newFiles
+	if aboutPages.MatchString(reason) {
+		older, newer = sent.pdfsAmong(older), sent.pdfsAmong(newer)
+	}
+	repeats := o.RepeatFirst(older, newer)
+	switch {
+	case repeats:
+		return true
+	case aboutPages.MatchString(reason), aboutFileCount.MatchString(reason):
+		return o.MakeRoom(older, newer)
 	}
 	// The API has accepted the older files before, so a new one is the likely cause. Unlike with
 	// Suspect, the new ones do not come back, which saves a request if both kinds are rejected.
-	suspects := sent.newFiles
+	suspects := newer
 	if len(suspects) == 0 {
-		suspects = sent.olderFiles
+		suspects = older
 	}
 	o.Files = append(o.Files, suspects...)
 	return len(suspects) > 0

@@ -38,15 +38,17 @@ const (
 )
 
 // receive sends a request, and passes the text of the response to show as it comes. If the stream
-// breaks, it returns what has come so far together with the error.
-func receive(ctx context.Context, service anthropic.MessageService, params anthropic.MessageNewParams, show func(string)) (*part, error) {
+// breaks, it returns what has come so far together with the error. It passes the error of a stream
+// that it repeats to note.
+func receive(ctx context.Context, service anthropic.MessageService, params anthropic.MessageNewParams, show func(string), note func(error)) (*part, error) {
 	start := time.Now()
 	for retries := 0; ; retries++ {
 		p, mayRepeat, err := receiveOnce(ctx, service, params, show)
 		hasTriedEnough := retries >= streamRetries && time.Since(start) >= streamPatience
-		if !mayRepeat || hasTriedEnough {
+		if !mayRepeat || hasTriedEnough || ctx.Err() != nil {
 			return p, err
 		}
+		note(err)
 		pause := time.Second << retries
 		jitter := rand.N(pause / 2) // or agents that have failed together would come back together
 		select {
