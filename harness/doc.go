@@ -17,7 +17,7 @@
 // # Sub-agents
 //
 // A tool can run an agent of its own, which has its own log. Such a sub-agent inherits the domain
-// from the context of its tool, but neither the policy nor the limits of the outer agent. Copy the
+// from the context of its tool, but not the Pipeline or the MaxSteps of the outer agent. Copy the
 // one in [the tutorial], which also explains how to declare its tool and keep it in its folder.
 //
 // To limit how many sub-agents work at once, add an [exec.Group] to [Config.Options]. Work that

@@ -49,16 +49,23 @@ func (h subAgentHost) work(ctx context.Context, outer session.Question, id strin
 	default:
 		text, err = subAgent.Continue(ctx)
 	}
-	if err != nil { // the outer turn stays paused
-		return "", openQuestions(history), err
-	}
 	result := tool.Text(text)
-	if strings.TrimSpace(text) == "" {
-		result = tool.Text("The sub-agent has stopped without an answer, so check what it has done.")
-		result.IsError = true
+	switch {
+	case errors.Is(err, harness.ErrLimit), errors.Is(err, harness.ErrCutOff): // to try again would not end
+		result = failure("The sub-agent has not finished, so check what it has done: " + err.Error())
+	case err != nil: // the outer turn stays paused
+		return "", openQuestions(history), err
+	case strings.TrimSpace(text) == "":
+		result = failure("The sub-agent has stopped without an answer, so check what it has done.")
 	}
 	text, err = h.outer.Answer(ctx, outer.ID, tool.Answer{Result: &result})
 	return text, nil, err
+}
+
+func failure(text string) tool.Result {
+	result := tool.Text(text)
+	result.IsError = true
+	return result
 }
 
 func openQuestions(history *session.Log) (open []session.Question) {

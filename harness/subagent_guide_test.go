@@ -2,6 +2,7 @@ package harness_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 
@@ -10,6 +11,8 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -32,6 +35,9 @@ func delegatingTools(t *testing.T) *tool.Set {
 		},
 		Run: func(ctx context.Context, in errand) (string, error) {
 			calls := askModel(ctx, in.Text)
+			if len(calls) == 0 {
+				return "", errors.New("the sub-agent has done nothing")
+			}
 			results, err := tool.Run(ctx, refundTools(), calls) // its own tools; ctx has the domain, tenant and pipeline
 			return summarize(results), err
 		},
@@ -78,4 +84,28 @@ func TestASubAgentThatAsksDelaysOnlyItsTenant(t *testing.T) {
 		assert.Equal(t, "north refunded 1", <-done)
 		assert.Equal(t, "north refunded 1", <-done)
 	})
+}
+
+func TestAnExternalSubAgentThatLoopsOrSaysNothingFails(t *testing.T) {
+	for want, message := range map[string]session.Message{
+		"3 steps":           {Calls: []tool.Call{refundOf("1")}},
+		"cut off":           {Content: tool.Text("Half").Content, CutOff: true},
+		"without an answer": {},
+	} {
+		tools, err := tool.NewSet(newTool(t, tool.Spec[struct{ Text string }, string]{Name: "delegate", External: true}))
+		require.NoError(t, err)
+		later := func(context.Context, tool.Question) (tool.Answer, error) { return tool.Answer{}, tool.ErrPending }
+		history, manager := session.OpenMemory(), modelThatCalls("Manager", "delegate", `{"Text": "Refund."}`)
+		outer, err := harness.New(t.Context(), history, harness.Config{Model: manager, Tools: tools, Pipeline: &tool.Pipeline{Approve: later}})
+		require.NoError(t, err)
+		_, err = outer.Ask(t.Context(), "Go.")
+		require.ErrorIs(t, err, tool.ErrPending)
+
+		clerk := func(context.Context, harness.Request) (session.Message, error) { return message, nil }
+		host := subAgentHost{outer, harness.Config{Model: clerk, Tools: refundTools(), MaxSteps: 3}, t.TempDir()}
+		text, _, err := host.work(t.Context(), openQuestions(history)[0], "", tool.Answer{})
+		require.NoError(t, err)
+		assert.Contains(t, text, want)
+		assert.True(t, history.Messages()[2].Results[0].IsError)
+	}
 }

@@ -30,6 +30,8 @@
 //     by itself.
 //   - If several conversations use the same data, add exec.In with a common domain to runCalls.
 //
+// Before you run a loop as a sub-agent, read "Sub-agents" in tool/DECLARING.md.
+//
 // anthropic_runner.go is for the tool runner in Anthropic's SDK, and says what that leaves to you.
 //
 // This package is a module of its own, because the SDKs take minutes to compile.

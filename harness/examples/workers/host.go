@@ -15,7 +15,7 @@ import (
 // A host has what an agent and its sub-agents share.
 type host struct {
 	root     *keys.Root
-	started  time.Time
+	started  time.Time // when the conversation began
 	model    harness.Model
 	pipeline *tool.Pipeline
 }
@@ -38,7 +38,7 @@ func newHost(root *keys.Root, model harness.Model, rules policy, approve approve
 // newTools returns file tools that have seen no file yet, and the other tools.
 func (h *host) newTools(others ...*tool.Tool) (*tool.Set, error) {
 	workspace := files.NewWorkspace(h.root)
-	workspace.ProtectUnseen(h.started) // no write over another agent's change without a read
+	workspace.ProtectUnseen(h.started) // the same time for all agents
 	fileTools, err := workspace.Tools()
 	if err != nil {
 		return nil, err

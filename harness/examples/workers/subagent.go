@@ -40,7 +40,7 @@ func (h *host) subAgents() ([]*tool.Tool, error) {
 
 // runAgent is the Run of both tools.
 func (h *host) runAgent(ctx context.Context, in task) (string, error) {
-	if tool.InvocationOf(ctx).Class.Exclusive() { // Classify has failed, so nothing would confine it
+	if tool.InvocationOf(ctx).Class.Exclusive() { // as after an error of Classify; nothing would confine it
 		return "", fmt.Errorf("%q is not a folder in the workspace: use a path such as src, or . for all", in.Folder)
 	}
 	tools, err := h.newTools() // its own, because they remember what one agent has read
@@ -77,8 +77,11 @@ func confined(rules policy) policy {
 			return rules(ctx, c)
 		}
 		strays := func(claim plan.Claim) bool { return claim.Access == plan.Write && !agent.Class.Covers(claim) }
-		if c.Class.Exclusive() || slices.ContainsFunc(c.Class.Claims, strays) {
-			return tool.Verdict{Action: tool.Deny, Reason: "it could change files that your task does not cover"}, nil
+		switch {
+		case c.Class.Exclusive():
+			return tool.Verdict{Action: tool.Deny, Reason: "only the main agent may make such a call"}, nil
+		case slices.ContainsFunc(c.Class.Claims, strays):
+			return tool.Verdict{Action: tool.Deny, Reason: "it would change files that your task does not cover"}, nil
 		}
 		return rules(ctx, c)
 	}

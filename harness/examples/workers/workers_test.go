@@ -27,7 +27,7 @@ func Example() {
 	main()
 	// Output:
 	// api/notes: created, 13 bytes, version 82daa7c8495c9882
-	// write was not run: it is not allowed (it could change files that your task does not cover). Nothing was done.
+	// write was not run: it is not allowed (it would change files that your task does not cover). Nothing was done.
 	// .: 1 matching line
 	// api/notes:1:later: routes
 }
@@ -153,8 +153,13 @@ func TestAnAgentCannotOverwriteAnothersEditFromItsOldText(t *testing.T) {
 func TestAnAgentCannotOverwriteAnothersFileUnread(t *testing.T) {
 	inProject(t, func(t *testing.T, p *project) {
 		p.started = time.Now() // the bubble's clock is years behind that of the files
-		results := p.lead(message(p.delegate("work", "a", message(write("a/new", "first"))), write("a/new", "second")))
-		assert.Contains(t, results[1], "you have not seen all of it")
+		results := p.lead(message(
+			p.delegate("work", "a", message(write("a/new", "first"))),
+			p.delegate("work", ".", message(write("a/new", "second"))),
+			write("a/new", "third"),
+		))
+		assert.Contains(t, p.results["."][0], "you have not seen all of it")
+		assert.Contains(t, results[2], "you have not seen all of it")
 		assert.Equal(t, "first", p.file("a/new"))
 	})
 }
@@ -165,6 +170,7 @@ func TestThePolicyAppliesToAWorkerInAnyFolder(t *testing.T) {
 			p.delegate("work", "a", message(call("remove", "path", "a/x"))),
 			p.delegate("work", "secrets", message(write("secrets/key", "new"), write("key", "new"))),
 			p.delegate("work", ".git/hooks", message(write(".git/hooks/pre-commit", "new"), write("pre-commit", "new"))),
+			write("secrets/key", "new"),
 		))
 		assert.Contains(t, p.results["a"][0], "rejected")
 		assert.Contains(t, p.results["secrets"][0], "it is secret")
@@ -207,8 +213,9 @@ func TestASubAgentWritesOnlyWhatItHasClaimed(t *testing.T) {
 			)),
 			p.delegate("review", "b", message(write("b/y", "new"))),
 		))
-		denied := append(p.results["a"], p.results["b"]...)
-		assert.Len(t, denied, 6)
+		assert.Contains(t, p.results["a"][4], "only the main agent")
+		denied := append(p.results["a"][:4], p.results["b"]...)
+		assert.Len(t, denied, 5)
 		for _, result := range denied {
 			assert.Contains(t, result, "your task does not cover")
 		}
