@@ -29,6 +29,10 @@ func runAnthropicTools(ctx context.Context, client anthropic.Client, guard *adap
 }
 
 // A guardedRunner is a tool runner whose calls wait for their turns.
+//
+// To change its tools, pass its Messages to a new one. The methods that it inherits from the SDK
+// bypass the guard: a tool from AddTools can lose edits, and after RemoveTools, a call of the removed
+// tool makes the conflicting calls after it wait 10 seconds and fail.
 type guardedRunner struct {
 	*anthropic.BetaToolRunner
 	guard *adapter.Guard

@@ -10,7 +10,14 @@
 //
 // When a tool interrupts, later calls that conflict with it are not run. Their result tells the
 // model to make them again. They do not interrupt too, because their tools would take the restart
-// for an approval.
+// for an approval. The same happens if a hook, such as ToolApproval, holds a call back or answers it
+// in place of the tool. The adapter cannot see that, so it first waits 10 seconds for the call, or
+// the time of [exec.Patience]. The later calls of the message that have not started by then get that
+// result too.
+//
+// Resume with [Generate], and pass the restarts in the order of their calls in the model's message,
+// which is that of [ai.ModelResponse.Interrupts]. Conflicting restarts run in the order in which you
+// pass them.
 //
 // Genkit returns at the first error of a tool, and at an unknown tool or invalid arguments. The calls
 // of that message that have not started then never start. Those that run go on, as without keywave.
@@ -45,15 +52,35 @@ import (
 )
 
 // Generate is [genkit.Generate] with the guard before all tools. For [ai.WithMiddleware], which
-// Genkit accepts only once, use [Prepare].
+// Genkit accepts only once, use [Prepare]. To stream, pass [ai.WithStreaming].
 func Generate(ctx context.Context, guard *adapter.Guard, g *genkit.Genkit, opts ...ai.GenerateOption) (*ai.ModelResponse, error) {
 	registry, option := prepare(guard, g, nil)
 	defer registry.run.giveUp() // a resume can also fail without an error of a tool
-	return ai.Generate(ctx, registry, append([]ai.GenerateOption{option}, opts...)...)
+	if err := registry.run.expectRestarts(opts); err != nil {
+		return nil, err
+	}
+	return ai.Generate(withGenkit(ctx, g), registry, append([]ai.GenerateOption{option}, opts...)...)
+}
+
+// withGenkit returns the context that [genkit.Generate] passes on. Newer versions put g into it
+// under a private key, where middleware such as Fallback looks for it. The error ends the call
+// before Genkit traces or logs anything.
+func withGenkit(ctx context.Context, g *genkit.Genkit) context.Context {
+	passedOn := ctx
+	keep := func(inner context.Context, _ any) ([]*ai.Message, error) {
+		passedOn = inner
+		return nil, context.Canceled
+	}
+	_, _ = genkit.Generate(ctx, g, ai.WithMessagesFn(keep))
+	return passedOn
 }
 
 // Prepare returns a registry and an option for one call of [ai.Generate], [ai.GenerateStream],
 // [ai.GenerateData] or the like. Pass both. The option includes the given middleware.
+//
+// Do not resume that way, but with [Generate], which can also stream. Prepare cannot see the
+// restarts, so they would run in any order. Nor can it give the context the Genkit that middleware
+// such as Fallback needs.
 //
 // Cancel the context of that call when it has returned. Otherwise queued restarts can still start
 // after a resume that Genkit has refused.
@@ -65,15 +92,15 @@ func prepare(guard *adapter.Guard, g *genkit.Genkit, middleware []ai.ModelMiddle
 	r := &registry{run: &run{guard: guard}}
 	r.run.message.Store(&message{order: guard.NewOrder()}) // restarts come before the first response
 	genkit.RegisterAction(g, r)
-	r.run.registered = r.Registry
+	r.run.tools.Store(r)
 	return r, ai.WithMiddleware(append([]ai.ModelMiddleware{r.run.middleware}, middleware...)...)
 }
 
 // A run is one call of Generate.
 type run struct {
-	guard      *adapter.Guard
-	registered api.Registry            // has the tools that a model can call without being offered them
-	message    atomic.Pointer[message] // the latest
+	guard   *adapter.Guard
+	tools   atomic.Pointer[registry] // Genkit runs any tool in it, whether or not the model was offered it
+	message atomic.Pointer[message]  // the latest
 }
 
 func (r *run) giveUp() { r.message.Load().givenUp.Store(true) }
@@ -86,17 +113,34 @@ func (r *run) middleware(next ai.ModelFunc) ai.ModelFunc {
 		if err != nil || resp == nil {
 			return resp, err
 		}
-		m, err := newMessage(r.guard, req.Tools, requestsIn(resp.Message))
+		isKnown := func(name string) bool {
+			isOffered := slices.ContainsFunc(req.Tools, func(t *ai.ToolDefinition) bool { return t.Name == name })
+			return isOffered || ai.LookupTool(r.tools.Load().Registry, name) != nil
+		}
+		m, err := newMessage(r.guard, requestsIn(resp.Message), isKnown)
 		if err != nil {
 			return nil, err
 		}
-		m.givenUp.Store(slices.ContainsFunc(m.notOffered, r.isUnknown))
 		r.message.Store(m)
 		return resp, nil
 	}
 }
 
-func (r *run) isUnknown(name string) bool { return ai.LookupTool(r.registered, name) == nil }
+// expectRestarts gives the calls that the options restart their places.
+func (r *run) expectRestarts(opts []ai.GenerateOption) error {
+	restarts, err := restartsIn(opts)
+	if err != nil {
+		return err
+	}
+	// Genkit has not yet registered the tools of the options. It fails if one is missing after that.
+	m, err := newMessage(r.guard, restarts, func(string) bool { return true })
+	if err != nil {
+		return err
+	}
+	m.isPartial = true
+	r.message.Store(m)
+	return nil
+}
 
 // A registry wraps tools when Genkit looks them up. A wrapper of an ai.Tool would not do: Genkit
 // ignores it in favour of a registered tool of the same name.
@@ -108,7 +152,12 @@ type registry struct {
 // Register receives the registry of a Genkit, and adds nothing to it.
 func (r *registry) Register(inner api.Registry) { r.Registry = inner }
 
-func (r *registry) NewChild() api.Registry { return &registry{r.Registry.NewChild(), r.run} }
+// NewChild is how Genkit makes room for the unregistered tools of a run.
+func (r *registry) NewChild() api.Registry {
+	child := &registry{r.Registry.NewChild(), r.run}
+	r.run.tools.Store(child)
+	return child
+}
 
 func (r *registry) ResolveAction(key string) api.Action {
 	a := r.Registry.ResolveAction(key)
@@ -124,7 +173,7 @@ type tool struct {
 }
 
 const (
-	notRun  = "Not run, because an earlier call was interrupted. Make this call again."
+	notRun  = "Not run, because an earlier call was interrupted or held back. Make this call again."
 	givenUp = "Not run, because another call has failed."
 )
 
@@ -141,11 +190,16 @@ func (t tool) RunJSON(ctx context.Context, input json.RawMessage, cb func(contex
 			m.givenUp.Store(true)
 		}
 	}
+	hadTurn := false
 	err := m.order.Run(ctx, c.Call, func(ctx context.Context) (err error) {
+		hadTurn = true
 		if m.givenUp.Load() {
 			// An error could reach Genkit before the one that has ended the message, and hide it.
 			c.output, err = json.Marshal(ai.MultipartToolResponse{Output: givenUp})
 			return cmp.Or(err, adapter.ErrResult)
+		}
+		if m.followsTurnedAway(c) {
+			return exec.ErrPaused
 		}
 		c.output, err = t.Action.RunJSON(ctx, input, cb)
 		if interrupted, _ := ai.IsToolInterruptError(err); interrupted {
@@ -154,6 +208,10 @@ func (t tool) RunJSON(ctx context.Context, input json.RawMessage, cb func(contex
 		giveUpAfter(err) // before the call leaves, or the next one could start first
 		return err
 	})
+	if !hadTurn && errors.Is(err, exec.ErrAbsent) { // a hook has kept an earlier call from its tool
+		c.turnedAway.Store(true)
+		err = exec.ErrPaused
+	}
 	giveUpAfter(err)
 	if interrupted, _ := ai.IsToolInterruptError(err); !interrupted && errors.Is(err, exec.ErrPaused) {
 		return json.Marshal(ai.MultipartToolResponse{Output: notRun})

@@ -22,9 +22,15 @@ type script struct {
 	calls   []adapter.Call
 	results []string
 	byRef   bool // or by position
+	streams bool
 }
 
-func (s *script) generate(_ context.Context, req *ai.ModelRequest, _ ai.ModelStreamCallback) (*ai.ModelResponse, error) {
+func (s *script) generate(ctx context.Context, req *ai.ModelRequest, stream ai.ModelStreamCallback) (*ai.ModelResponse, error) {
+	if s.streams {
+		if err := stream(ctx, &ai.ModelResponseChunk{Content: []*ai.Part{ai.NewTextPart("ok")}}); err != nil {
+			return nil, err
+		}
+	}
 	for i, p := range req.Messages[len(req.Messages)-1].Content {
 		if r := p.ToolResponse; r != nil && !strings.HasPrefix(r.Output.(string), "Not run") {
 			if s.byRef {
@@ -95,7 +101,7 @@ func TestScenarios(t *testing.T) {
 		scenario.Serial:       "Genkit has no such setting",
 		scenario.Unknown:      "it ends the run, see TestBadCallEndsTheRun",
 		scenario.Invalid:      "it ends the run, see TestBadCallEndsTheRun",
-		scenario.RetryOutside: "Genkit has no middleware for tools",
+		scenario.RetryOutside: "Genkit 1.4 has no middleware for tools",
 	})
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strconv"
 	"sync/atomic"
 
@@ -15,9 +14,12 @@ import (
 
 // A message holds the calls of one response of the model, and their results.
 type message struct {
-	order      *adapter.Order
-	calls      []*call
-	notOffered []string // the names of called tools that the request does not have
+	order *adapter.Order
+	calls []*call
+
+	// isPartial says that these are only the restarted calls of a response. Genkit's list of results
+	// has the others too, so it is left as it is.
+	isPartial bool
 
 	// givenUp says that Genkit returns without waiting for the calls. Nobody gets their results, and
 	// the host may begin a retry.
@@ -29,6 +31,8 @@ type call struct {
 	request *ai.ToolRequest // Genkit fills in an empty Ref after the middleware
 	taken   atomic.Bool
 	output  json.RawMessage
+
+	turnedAway atomic.Bool // it has waited in vain for an earlier call, and has lost its place
 }
 
 // requestsIn returns the calls in a message, which can be nil. Genkit's own method for that has
@@ -45,7 +49,7 @@ func requestsIn(m *ai.Message) (requests []*ai.ToolRequest) {
 	return requests
 }
 
-func newMessage(guard *adapter.Guard, tools []*ai.ToolDefinition, requests []*ai.ToolRequest) (*message, error) {
+func newMessage(guard *adapter.Guard, requests []*ai.ToolRequest, isKnown func(tool string) bool) (*message, error) {
 	m, seen := &message{order: guard.NewOrder()}, map[string]bool{}
 	for i, r := range requests {
 		arguments, err := encode(r.Input)
@@ -58,10 +62,10 @@ func newMessage(guard *adapter.Guard, tools []*ai.ToolDefinition, requests []*ai
 		}
 		seen[c.ID] = true
 		m.calls = append(m.calls, c)
-		if slices.ContainsFunc(tools, func(t *ai.ToolDefinition) bool { return t.Name == r.Name }) {
+		if isKnown(r.Name) {
 			m.order.Expect(c.Call)
 		} else {
-			m.notOffered = append(m.notOffered, r.Name)
+			m.givenUp.Store(true)
 		}
 	}
 	return m, nil
@@ -89,4 +93,18 @@ func (m *message) take(name, arguments string) *call {
 		}
 	}
 	return &call{Call: adapter.Call{Name: name, Arguments: arguments}}
+}
+
+// followsTurnedAway reports whether a call before c was turned away. The model will make that call
+// again, and the order no longer knows whether c conflicts with it.
+func (m *message) followsTurnedAway(c *call) bool {
+	for _, earlier := range m.calls {
+		if earlier == c {
+			break
+		}
+		if earlier.turnedAway.Load() {
+			return true
+		}
+	}
+	return false
 }

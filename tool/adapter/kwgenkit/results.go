@@ -17,7 +17,7 @@ const markKey = "keywaveCall"
 // changed it.
 func (m *message) markedOutput(c *call) json.RawMessage {
 	hasEqual := slices.ContainsFunc(m.calls, func(other *call) bool { return other != c && other.equals(c) })
-	if !hasEqual {
+	if !hasEqual || m.isPartial {
 		return c.output
 	}
 	var output, metadata map[string]json.RawMessage
@@ -58,7 +58,7 @@ func lastStep(req *ai.ModelRequest) (calls, results *ai.Message) {
 // must never replace it, because the host may have masked a secret since.
 func (m *message) sortResults(req *ai.ModelRequest) {
 	_, results := lastStep(req)
-	if results == nil || len(results.Content) != len(m.calls) {
+	if results == nil || m.isPartial || len(results.Content) != len(m.calls) {
 		return
 	}
 	sorted, rest := make([]*ai.Part, len(m.calls)), slices.Clone(results.Content)

@@ -18,6 +18,10 @@
 // On stdio, mcp-go has five workers, and a call that waits occupies one of them. If all are taken,
 // even an immediate call or such a repeat waits. Pass [server.WithWorkerPoolSize] for more.
 //
+// The guard reads a call's RawArguments if there are any. So a hook or middleware that changes the
+// map Params.Arguments must run before the guard, and also set Params.RawArguments to nil.
+// Otherwise the guard claims the old path while the tool opens the new one, and edits can be lost.
+//
 // # Tenants
 //
 // The guard sees the context values of [server.WithHTTPContextFunc], and of middleware that was
