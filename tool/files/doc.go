@@ -67,7 +67,8 @@
 //
 // The model reads a long file in pages. The first line of the result says which lines the page
 // contains, and at which offset and column the rest begins. That line is still correct if a
-// [tool.Budget] shortens the result.
+// [tool.Budget] shortens the result. With [Workspace.ProtectUnseen], a write fails if the model has
+// read only some of the pages. Without it, the write replaces the unread pages too.
 //
 // A program that calls read, as in package codemode, gets either all that it asks for (the whole
 // text, or all the requested lines) or an error. It gets a page, as the model does, only if it

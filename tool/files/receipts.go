@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"math"
 	"slices"
 	"sync"
 
@@ -108,29 +109,38 @@ func (r *receipt) add(v readValue, read origin) {
 	slices.SortFunc(r.parts, func(a, b sentText) int { return a.from.compare(b.from) })
 }
 
-// has reports whether a version of a file had arrived when a call was made.
+// has reports whether a version of a file had arrived when a call was made, or has no changes by
+// others that the model could have missed.
 func (s *receipts) has(key, version string, call origin) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.byKey[key]
-	return r != nil && r.version == version && r.isWholeFor(call)
+	return r != nil && r.version == version && (r.own || r.isWholeFor(call))
+}
+
+// hasOnlyPart reports whether some of a version had arrived when a call was made, but not all.
+func (s *receipts) hasOnlyPart(key, version string, call origin) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r := s.byKey[key]
+	if r == nil || r.version != version || r.isWholeFor(call) {
+		return false
+	}
+	return slices.ContainsFunc(r.parts, func(part sentText) bool { return !part.read.unknownTo(call) })
 }
 
 // add notes that some of the lines of a file were read.
 func (s *receipts) add(key, version string, v readValue, read origin) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.byKey == nil {
-		s.byKey = map[string]*receipt{}
-	}
 	r := s.byKey[key]
 	sameVersion := r != nil && r.version == version
 	if sameVersion && r.isWholeFor(read) {
 		return
 	}
 	if !sameVersion || r.lines != v.Lines { // an edit has shifted the lines
-		r = &receipt{version: version, lines: v.Lines}
-		s.byKey[key] = r
+		r = &receipt{version: version, lines: v.Lines, own: sameVersion && r.own}
+		s.put(key, r)
 	}
 	r.add(v, read)
 }
@@ -146,10 +156,7 @@ func (s *receipts) addWritten(key, version string, untouched bool) {
 	own := untouched || s.isOwn(key)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.byKey == nil {
-		s.byKey = map[string]*receipt{}
-	}
-	s.byKey[key] = &receipt{version: version, own: own} // no lines are left to be read
+	s.put(key, &receipt{version: version, own: own}) // no lines are left to be read
 }
 
 // isOwn reports whether the last known version of a file has no changes by others.
@@ -182,6 +189,26 @@ func (s *receipts) edit(key, before, after string) {
 	if r := s.byKey[key]; r != nil && r.version == before {
 		r.version = after
 	}
+}
+
+// editUntouched is edit for a file that is older than the session, which needs no read for it.
+func (s *receipts) editUntouched(key, before, after string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r := s.byKey[key]
+	if r == nil || r.version != before {
+		r = &receipt{lines: math.MaxInt} // none of its lines has arrived, however many there are
+		s.put(key, r)
+	}
+	r.version, r.own = after, true
+}
+
+// put is called with the lock held.
+func (s *receipts) put(key string, r *receipt) {
+	if s.byKey == nil {
+		s.byKey = map[string]*receipt{}
+	}
+	s.byKey[key] = r
 }
 
 // move keeps the receipts of files that have moved. If to is empty, the files were removed.

@@ -17,6 +17,9 @@ import (
 // the model has written its present version or has received all of its text from read. Pass the
 // time at which the session began, also after a restart, and see [Workspace.Restore].
 //
+// An older file needs no read. But once the model has received only a part of it, such as its first
+// page, a write fails until the model has read the rest.
+//
 // A read in the same message does not count, because the model has not yet got its result. Neither
 // does cat in a shell, or naming the version. A program's read counts for the calls that the
 // program makes afterwards, and for later messages, unless [ConfirmSeen] objects. Within a
@@ -92,6 +95,19 @@ func (w *workspace) mustBeSeen(ctx context.Context, call *tool.Invocation, p key
 		return err
 	}
 	return w.mustHave(ctx, p.Rel, version) // an editor can have saved the file meanwhile
+}
+
+var errPartlyRead = errors.New("you have read only a part of it, and a write would lose the rest: " +
+	"use edit, or read all of it first; only if you mean to discard the rest, remove the file before you write")
+
+// mustNotBePartlyRead returns an error if a write may take a page for the whole file. The size of
+// the new text cannot tell, because the model may have added more than it has missed.
+func (w *workspace) mustNotBePartlyRead(write origin, p keys.Path, version, next string) error {
+	isChecked := w.protectedSince.Load() != nil && version != next
+	if isChecked && w.received.hasOnlyPart(p.Key, version, write) {
+		return errPartlyRead
+	}
+	return nil
 }
 
 // treeMustBeSeen is mustBeSeen for all files below a directory.

@@ -67,7 +67,11 @@ func (w *workspace) mustApply(ctx context.Context, call *tool.Invocation, p keys
 	if err != nil || d.isEdit() {
 		return err
 	}
-	return w.mustBeSeen(ctx, call, p, versionOf(d.after))
+	next := versionOf(d.after)
+	if err := w.mustBeSeen(ctx, call, p, next); err != nil {
+		return err
+	}
+	return w.mustNotBePartlyRead(originOf(ctx, call), p, d.known, next)
 }
 
 // A drafter is the arguments of write or edit.
@@ -130,10 +134,13 @@ func (w *workspace) apply(ctx context.Context, at place, in drafter) (v writeVal
 		return v, fail(p.Rel, err)
 	}
 	w.seen.Store(p.Key, v.Version)
-	if d.isEdit() && wasProtected {
-		w.received.edit(p.Key, d.known, v.Version)
-	} else {
+	switch {
+	case !d.isEdit():
 		w.received.addWritten(p.Key, v.Version, !wasProtected)
+	case wasProtected:
+		w.received.edit(p.Key, d.known, v.Version)
+	default:
+		w.received.editUntouched(p.Key, d.known, v.Version)
 	}
 	return v, nil
 }
