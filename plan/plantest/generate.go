@@ -10,12 +10,12 @@ import (
 )
 
 // Calls generates calls that often conflict, and keys that are easy to confuse: lib, lib/a and library. Some calls are
-// exclusive.
+// exclusive, among them those with an empty key. Some have MakesCalls, which must not change a plan.
 func Calls() *rapid.Generator[plan.Call] {
 	claim := rapid.Custom(func(t *rapid.T) plan.Claim {
 		return plan.Claim{
 			Key: rapid.SampledFrom([]string{
-				"a", "b", "a", "b", "a", "b", "lib", "lib/a", "/", "lib/a/x", "lib/b", "lib//a", "/lib", "library", "b/",
+				"a", "b", "a", "b", "a", "b", "lib", "lib/a", "/", "lib/a/x", "lib/b", "lib//a", "/lib", "library", "", "b/",
 			}).Draw(t, "key"),
 			Access: rapid.SampledFrom([]plan.Access{plan.Write, plan.Read}).Draw(t, "access"),
 			Tree:   rapid.IntRange(0, 3).Draw(t, "tree") == 3,
@@ -25,6 +25,7 @@ func Calls() *rapid.Generator[plan.Call] {
 		return plan.Call{
 			ConcurrencySafe: rapid.IntRange(0, 15).Draw(t, "exclusive") != 8,
 			Claims:          rapid.SliceOfN(claim, 0, 4).Draw(t, "claims"),
+			MakesCalls:      rapid.IntRange(0, 7).Draw(t, "makes calls") == 7,
 		}
 	})
 }

@@ -203,6 +203,9 @@ func same(a, b plan.Call) bool {
 // describe returns a call in words, such as "read a, write b".
 func describe(c plan.Call) string {
 	switch {
+	case c.MakesCalls:
+		c.MakesCalls = false
+		return describe(c) + ", makes calls"
 	case Exclusive(c):
 		return "exclusive"
 	case len(c.Claims) == 0:

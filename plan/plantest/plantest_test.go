@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -73,6 +74,16 @@ func TestFindsBrokenAdmissions(t *testing.T) {
 			}
 			return n
 		}, nil},
+		{"lets sub-agents pass", "A[125]:", misreading(func(c plan.Call) plan.Call {
+			if c.MakesCalls {
+				return plan.Free()
+			}
+			return c
+		}), nil},
+		{"ignores the empty key", "A[125]:", misreading(func(c plan.Call) plan.Call {
+			c.Claims = slices.DeleteFunc(slices.Clone(c.Claims), func(claim plan.Claim) bool { return claim.Key == "" })
+			return c
+		}), nil},
 		{"is not like another one", "the other Admission", NewRolling, []Option{Like(NewKeyed)}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -83,6 +94,32 @@ func TestFindsBrokenAdmissions(t *testing.T) {
 			assert.Contains(t, r.text.String(), "submit call 1: ")
 		})
 	}
+}
+
+// misreading returns a keyed admission that changes each classification before it plans with it.
+func misreading(change func(plan.Call) plan.Call) func() plan.Admission {
+	return func() plan.Admission { return misreader{NewKeyed(), change} }
+}
+
+type misreader struct {
+	plan.Admission
+	change func(plan.Call) plan.Call
+}
+
+func (a misreader) Submit(calls ...plan.Call) {
+	var changed []plan.Call
+	for _, c := range calls {
+		changed = append(changed, a.change(c))
+	}
+	a.Admission.Submit(changed...)
+}
+
+func (a misreader) Start(i int, c plan.Call) bool { return a.Admission.Start(i, a.change(c)) }
+
+func TestAHistoryShowsWhichCallsMakeCalls(t *testing.T) {
+	agent := plan.Writes("a")
+	agent.MakesCalls = true
+	assert.Equal(t, "write a, makes calls", describe(agent))
 }
 
 // ignorant starts calls as they were classified at first.
