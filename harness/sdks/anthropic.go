@@ -27,10 +27,10 @@ func converseAnthropic(ctx context.Context, client anthropic.Client, tools tool.
 		if message.StopReason == anthropic.StopReasonPauseTurn {
 			continue // not the answer yet: Anthropic goes on when it gets the message back
 		}
-		results, err := runCalls(ctx, tools, calls)
-		if len(results) == 0 {
+		if len(calls) == 0 {
 			return anthropicText(message), nil
 		}
+		results, err := runCalls(ctx, tools, calls)
 		request.Messages = append(request.Messages, anthropic.NewUserMessage(anthropicResults(calls, results)...))
 		if err != nil {
 			return "", err

@@ -3,6 +3,7 @@ package sdks
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/keywave-go/keywave/exec"
@@ -17,6 +18,9 @@ var shortener = &tool.Pipeline{Budget: tool.Budget{Message: 400_000, Files: 16 <
 func runCalls(ctx context.Context, tools tool.Tools, calls []tool.Call) ([]tool.Result, error) {
 	// The grace period gives up on a tool that is still running five seconds after a cancel.
 	results, runErr := tool.Run(ctx, tools, calls, exec.GracePeriod(5*time.Second))
+	if results == nil { // no call could start, for example because the tenant is unknown
+		results = slices.Repeat([]tool.Result{{Code: tool.NotRun}}, len(calls)) // Finish adds the text
+	}
 
 	// If a tool runs this loop as a sub-agent, tool.Run applies the policy of the outer call.
 	// shortener.Run would replace that policy, so the budget is a step of its own.

@@ -1,10 +1,14 @@
 package sdks
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
+	"io"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/anthropics/anthropic-sdk-go"
@@ -15,7 +19,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/genai"
 
+	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/harness/internal/oddtools"
+	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/adapter"
 )
@@ -182,4 +188,47 @@ func TestTheCallsOfASubAgentKeepThePolicyOfItsCaller(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, "DENIED", results[0].Text())
 	assert.Empty(t, *drawn)
+}
+
+// signedOut returns a context in which no call can start, because its tenant cannot be found.
+func signedOut(t *testing.T, cause error) context.Context {
+	var tenantErr error
+	tenant := exec.Tenant(func(context.Context) (string, error) { return "a", tenantErr })
+	detach := func(ctx context.Context, _ int) (context.Context, error) { return exec.Detach(ctx), nil }
+	detached, err := exec.Run(t.Context(), []plan.Call{{}}, detach, exec.In(exec.NewDomain()), tenant)
+	require.NoError(t, err)
+	tenantErr = cause
+	return detached[0]
+}
+
+func TestEveryLoopReportsThatNoCallCouldStart(t *testing.T) {
+	errSignedOut := errors.New("not signed in")
+	for name, loop := range map[string]struct {
+		provider oddtools.Provider
+		host     oddtools.Host
+	}{
+		"anthropic":        {oddtools.Anthropic, anthropicHost(false)},
+		"anthropic stream": {oddtools.Anthropic, anthropicHost(true)},
+		"responses":        {oddtools.Responses, responsesHost(false)},
+		"responses stream": {oddtools.Responses, responsesHost(true)},
+		"chat stream":      {oddtools.Chat, chatHost},
+		"google":           {oddtools.Gemini, googleHost(false)},
+		"google stream":    {oddtools.Gemini, googleHost(true)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tools, drawn := drawing(t)
+			model := loop.provider.Script(t, "a:draw b:draw")
+			var lastRequest []byte
+			recorded := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				lastRequest, _ = io.ReadAll(r.Body)
+				r.Body = io.NopCloser(bytes.NewReader(lastRequest))
+				model.ServeHTTP(w, r)
+			})
+			say := loop.host(t, oddtools.Client(recorded), tools)
+			assert.ErrorIs(t, say(signedOut(t, errSignedOut), "Draw."), errSignedOut)
+			require.NoError(t, say(t.Context(), "Well?"), "the provider accepts the history")
+			assert.Equal(t, 2, strings.Count(string(lastRequest), "draw was not run"))
+			assert.Empty(t, *drawn)
+		})
+	}
 }

@@ -25,7 +25,7 @@ func converseOpenAI(ctx context.Context, client openai.Client, tools tool.Tools,
 		results, err := runCalls(ctx, tools, calls)
 		request.PreviousResponseID = openai.String(response.ID)
 		request.Input = responses.ResponseNewParamsInputUnion{OfInputItemList: openAIResults(calls, results)}
-		if len(results) == 0 {
+		if len(calls) == 0 {
 			return response.OutputText(), nil
 		}
 		if err != nil {

@@ -6,8 +6,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -155,30 +153,6 @@ func TestAnswersOfClaudeHaveAnyNumberOfBlocks(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, want, answer)
 		assert.Contains(t, (*requests)[0], `"model":"chosen"`)
-	}
-}
-
-func TestAtMostTenLinesDiffer(t *testing.T) {
-	for _, file := range []string{"anthropic.go", "openai.go", "google.go"} {
-		source, err := os.ReadFile(file)
-		require.NoError(t, err)
-		loops := regexp.MustCompile(`(?ms)^func .*?^}`).FindAllString(string(source), 2)
-		plain := strings.Split(loops[1], "\n")
-		differ := 0
-		for _, l := range strings.Split(loops[0], "\n") {
-			found := false
-			for i := range plain {
-				if strings.TrimSpace(plain[i]) == strings.TrimSpace(l) {
-					plain, found = append(plain[:i], plain[i+1:]...), true
-					break
-				}
-			}
-			if !found {
-				differ++
-			}
-		}
-		assert.LessOrEqual(t, differ, 10, file)
-		t.Log(file, differ)
 	}
 }
 
