@@ -172,6 +172,9 @@ type Spec[In, Out any] struct {
 	// EndsTurn says that the turn of an agent ends after a call that succeeds. The other calls of its
 	// message still run, including later ones. For a question whose answer those must wait for, use
 	// External instead.
+	//
+	// The turn ends without an error even if another call of the message has failed, and the model
+	// reads of that failure only in its next turn.
 	EndsTurn bool
 
 	// MakesCalls says that the body does nothing but make nested calls, as a program or a sub-agent

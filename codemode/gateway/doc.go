@@ -21,6 +21,9 @@
 // client. For calls outside of programs, it passes on arguments, results and errors unchanged, as
 // well as those fields of a progress notification that the protocol defines.
 //
+// A client gets instructions only when it connects, so it lacks those of a server that has needed
+// more than 8 seconds to start, although that server's tools are added later.
+//
 // Resources, prompts, completions, log messages, tasks, sampling and elicitation are not passed on.
 //
 // # Revisions of MCP
