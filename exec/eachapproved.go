@@ -87,14 +87,12 @@ func (j *askingJob[C, R]) Prepare(context.Context) (Decision, error) {
 }
 
 func (j *askingJob[C, R]) Approve(ctx context.Context) bool {
+	defer j.endTurn(ctx)
 	select {
 	case <-j.turnBegins:
 	case <-ctx.Done():
-		// Ending the turn would let the next call be approved while an earlier one still is. No call
-		// needs it any more, because the lane cancels all waiting calls together.
 		return false
 	}
-	defer close(j.turnEnds)
 	err := j.message.approver.ask(ctx, j.call())
 	if err != nil {
 		j.refusal.Store(&err)
@@ -102,15 +100,20 @@ func (j *askingJob[C, R]) Approve(ctx context.Context) bool {
 	return err == nil
 }
 
-// ask calls approve, unless the call is cancelled.
-func (a *approver[C]) ask(ctx context.Context, call C) error {
-	// A cancel reaches the calls one after another. So it can have ended the previous question
-	// before the context of this call is done.
-	if err := context.Cause(a.ctx); err != nil {
-		return err
+// endTurn lets the next call be approved, unless this one is cancelled. The lane cancels all waiting
+// calls, but one after another. So the next one could be asked just before its own cancel, and even
+// while an earlier question is still open.
+func (j *askingJob[C, R]) endTurn(ctx context.Context) {
+	if ctx.Err() == nil {
+		close(j.turnEnds)
 	}
-	if err := context.Cause(ctx); err != nil {
-		return err
+}
+
+// ask calls approve, unless the message is cancelled.
+func (a *approver[C]) ask(ctx context.Context, call C) error {
+	// The previous approve can have seen the cancel of the message before that has reached ctx.
+	if cause := context.Cause(a.ctx); cause != nil {
+		return cause
 	}
 	return a.approve(ctx, call)
 }

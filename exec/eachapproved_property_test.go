@@ -102,6 +102,8 @@ func (o *office) approve(ctx context.Context, d deed) error {
 		return errors.New("full")
 	case d.Rejected:
 		return errors.New("rejected")
+	case d.Thinks == 0:
+		return nil
 	}
 	return sleep(ctx, d.Thinks)
 }

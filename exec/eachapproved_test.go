@@ -44,6 +44,14 @@ func repliesAfter(d time.Duration) *questioner {
 	return &questioner{reply: func(ctx context.Context, _ string) error { return sleep(ctx, d) }}
 }
 
+// These two use no timer. Many timers that are due at once can crash the race detector in a bubble:
+// see https://go.dev/issue/78156.
+func succeedsAtOnce(context.Context) error { return nil }
+
+func repliesAtOnce() *questioner {
+	return &questioner{reply: func(context.Context, string) error { return nil }}
+}
+
 func causeOf(t *testing.T, err error) error {
 	require.IsType(t, new(exec.NotRunError), err)
 	return err.(*exec.NotRunError).Cause
@@ -58,8 +66,8 @@ func independent(n int, body func(context.Context) error) (message []work) {
 
 func TestE24QuestionsComeOneAtATimeWhenTheirCallsMayStart(t *testing.T) {
 	message := []work{
-		writer("a", "x", takes(time.Minute)), writer("b", "x", takes(0)),
-		writer("c", "y", takes(0)), writer("d", "y", takes(0)),
+		writer("a", "x", takes(time.Minute)), writer("b", "x", succeedsAtOnce),
+		writer("c", "y", succeedsAtOnce), writer("d", "y", succeedsAtOnce),
 	}
 	overlapping := []string{"0s a", "1s c", "2s d", "1m1s b"}
 	for name, c := range map[string]struct {
@@ -85,8 +93,8 @@ func TestE24IndependentCallsAreApprovedInTheModelsOrder(t *testing.T) {
 		for i := range 500 {
 			want = append(want, fmt.Sprint("0s ", i))
 		}
-		q := repliesAfter(0)
-		require.NoError(t, q.each(t.Context(), independent(500, takes(0))))
+		q := repliesAtOnce()
+		require.NoError(t, q.each(t.Context(), independent(500, succeedsAtOnce)))
 		assert.Equal(t, want, q.asked)
 	})
 }
@@ -94,12 +102,12 @@ func TestE24IndependentCallsAreApprovedInTheModelsOrder(t *testing.T) {
 func TestE24AQuestionDelaysNoOtherConversation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opts := []exec.Option{exec.In(exec.NewDomain()), exec.Shared(semaphore.NewWeighted(1))}
-		message := independent(2, takes(0))
+		message := independent(2, succeedsAtOnce)
 		var hesitant sync.WaitGroup
 		hesitant.Go(func() { assert.NoError(t, repliesAfter(time.Hour).each(t.Context(), message, opts...)) })
 		synctest.Wait()
 		start := time.Now()
-		require.NoError(t, repliesAfter(0).each(t.Context(), message, opts...))
+		require.NoError(t, repliesAtOnce().each(t.Context(), message, opts...))
 		assert.Zero(t, time.Since(start))
 		hesitant.Wait()
 	})
@@ -130,31 +138,52 @@ func TestE24ARejectionThatStopsTheTurnKeepsItsReason(t *testing.T) {
 		cancel()
 		return errTest
 	}}
-	assert.ErrorIs(t, q.each(ctx, independent(2, takes(0))), context.Canceled)
+	assert.ErrorIs(t, q.each(ctx, independent(2, succeedsAtOnce)), context.Canceled)
 	assert.Len(t, q.asked, 1)
 	assert.Same(t, errTest, causeOf(t, q.errs[0]))
 	assert.Same(t, context.Canceled, causeOf(t, q.errs[1]))
 }
 
-// A tardyContext tells its children of its cancel a second late, which widens a real gap.
-type tardyContext struct{ context.Context }
-
-func (tardyContext) Value(any) any { return nil }
-
-func (c tardyContext) AfterFunc(f func()) func() bool {
-	return context.AfterFunc(c.Context, func() { time.AfterFunc(time.Second, f) })
+// A tardyContext is done before its children are, which widens a real gap.
+type tardyContext struct {
+	context.Context
+	done <-chan struct{}
 }
+
+func (c tardyContext) Done() <-chan struct{} { return c.done }
 
 func TestE24NobodyIsAskedWhileACancelIsOnItsWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
+		ctx, cancel := context.WithCancel(t.Context())
+		done := make(chan struct{})
+		time.AfterFunc(time.Minute, cancel)
+		time.AfterFunc(2*time.Minute, func() { close(done) })
 		q := &questioner{reply: func(context.Context, string) error { return sleep(ctx, time.Hour) }}
-		_ = q.each(tardyContext{ctx}, independent(3, takes(0)))
+		_ = q.each(tardyContext{ctx, done}, independent(3, succeedsAtOnce))
 		assert.Equal(t, []string{"0s 0"}, q.asked)
-		assert.Equal(t, context.DeadlineExceeded, causeOf(t, q.errs[2]))
-		time.Sleep(time.Minute)
+		assert.Equal(t, context.Canceled, causeOf(t, q.errs[2]))
+		time.Sleep(time.Hour)
 	})
+}
+
+func TestE24NobodyIsAskedWhenTheLaneFailsBeforeATurn(t *testing.T) {
+	// The second question ends when the third call may not have been cancelled yet.
+	for range 100 {
+		synctest.Test(t, func(t *testing.T) {
+			asked := 0
+			approve := func(ctx context.Context, i int) error {
+				asked++
+				if i > 0 {
+					<-ctx.Done()
+				}
+				return nil
+			}
+			_ = exec.EachApproved(t.Context(), []int{0, 1, 2}, func(int) plan.Call { return plan.Free() }, approve,
+				func(ctx context.Context, _ int) (int, error) { return 0, sleep(ctx, time.Second) },
+				func(int, int, error) {}, exec.Flush(failsAtOnce))
+			assert.Equal(t, 2, asked)
+		})
+	}
 }
 
 func TestE24NoQuestionOverlapsAnotherWhenTheLaneFails(t *testing.T) {
