@@ -27,18 +27,21 @@ func TestAWriteDoesNotLoseTheUnreadPagesOfAnOlderFile(t *testing.T) {
 		earlier, same []tool.Call // messages
 		refused       bool
 	}{
-		"no read":                    {},
-		"all pages":                  {earlier: []tool.Call{first, rest}},
-		"one page":                   {earlier: []tool.Call{first}, refused: true},
-		"a page that has not come":   {same: []tool.Call{first}},
-		"the rest has not come":      {earlier: []tool.Call{first}, same: []tool.Call{rest}, refused: true},
-		"only edited":                {earlier: []tool.Call{edit}},
-		"one page, edited":           {earlier: []tool.Call{first, edit}, refused: true},
-		"edited, one page":           {earlier: []tool.Call{edit, first}, refused: true},
-		"all pages, edited":          {earlier: []tool.Call{first, rest, addLine}},
-		"an edit between the pages":  {earlier: []tool.Call{first, edit, rest}},
-		"all pages after an edit":    {earlier: []tool.Call{first, addLine, first, rest}},
-		"one page, and then removed": {earlier: []tool.Call{first}, same: []tool.Call{call("remove", "path", "a")}},
+		"no read":                        {},
+		"all pages":                      {earlier: []tool.Call{first, rest}},
+		"one page":                       {earlier: []tool.Call{first}, refused: true},
+		"a page that has not come":       {same: []tool.Call{first}},
+		"the rest has not come":          {earlier: []tool.Call{first}, same: []tool.Call{rest}, refused: true},
+		"only edited":                    {earlier: []tool.Call{edit}},
+		"one page, edited":               {earlier: []tool.Call{first, edit}, refused: true},
+		"edited, one page":               {earlier: []tool.Call{edit, first}, refused: true},
+		"all pages, edited":              {earlier: []tool.Call{first, rest, addLine}},
+		"an edit between the pages":      {earlier: []tool.Call{first, edit, rest}},
+		"shifted, and the rest":          {earlier: []tool.Call{first, addLine, rest}, refused: true},
+		"shifted, the rest has not come": {earlier: []tool.Call{first, addLine}, same: []tool.Call{rest}, refused: true},
+		"edited, a page has not come":    {earlier: []tool.Call{addLine}, same: []tool.Call{first}},
+		"all pages after an edit":        {earlier: []tool.Call{first, addLine, first, rest}},
+		"one page, and then removed":     {earlier: []tool.Call{first}, same: []tool.Call{call("remove", "path", "a")}},
 	} {
 		for _, content := range []string{"one\n", strings.Repeat("longer than the file\n", 3)} {
 			w := newWorld(t, "a = "+threeLines)
@@ -47,7 +50,7 @@ func TestAWriteDoesNotLoseTheUnreadPagesOfAnOlderFile(t *testing.T) {
 			result := w.run(append(tt.same, call("write", "path", "a", "content", content)))[len(tt.same)]
 			assert.Equal(t, tt.refused, result.IsError, "%s: %s", name, result.Text())
 			if tt.refused {
-				assert.Contains(t, result.Text(), "use edit, or read all of it first", name)
+				assert.Contains(t, result.Text(), "use edit, or first read on from offset", name)
 				assert.Contains(t, w.text("a"), "three", name)
 			}
 		}
@@ -85,4 +88,24 @@ func TestAPartialReadIsRememberedAfterARestart(t *testing.T) {
 	result := w.run([]tool.Call{read})[0]
 	w.protectNow().Restore(read, result)
 	assert.Contains(t, w.fails("write", "path", "a", "content", "one\n"), "only a part")
+}
+
+func TestTheRefusalSaysWhereToReadOn(t *testing.T) {
+	w := newWorld(t, "a = one\n"+strings.Repeat("x", 5000)+"\nthree\n")
+	w.protectNow()
+	w.do("read", "path", "a", "limit", 1)
+	assert.Contains(t, w.fails("write", "path", "a", "content", "x"), "from offset 2;")
+	w.do("read", "path", "a", "offset", 2)
+	assert.Contains(t, w.fails("write", "path", "a", "content", "x"), "from offset 2, column 4097;")
+	w.do("read", "path", "a", "offset", 2, "column", 4097)
+	ok[writeValue](w, "write", "path", "a", "content", "x")
+}
+
+func TestAPageOfAnotherVersionDoesNotCountAfterAnEdit(t *testing.T) {
+	w := newWorld(t, "a = "+threeLines)
+	w.protectNow()
+	w.do("read", "path", "a", "limit", 1)
+	fill(t, w.dir, "a = other")
+	ok[writeValue](w, "edit", "path", "a", "old", "other", "new", "new", "version", versionOf([]byte("other")))
+	ok[writeValue](w, "write", "path", "a", "content", "x")
 }

@@ -25,7 +25,8 @@ type receipt struct {
 	lines   int
 	parts   []sentText // sorted by their starts
 
-	own bool // in this session, only these tools have changed the file
+	own     bool // in this session, only these tools have changed the file
+	shifted bool // more parts were sent, but an edit has moved their lines since
 }
 
 // sentText is a part of a file without gaps. It ends before to.
@@ -93,7 +94,10 @@ func (o origin) madeWith(other origin) bool {
 }
 
 // isWholeFor reports whether all lines had arrived when a call was made.
-func (r *receipt) isWholeFor(call origin) bool {
+func (r *receipt) isWholeFor(call origin) bool { return r.firstGapFor(call).line > r.lines }
+
+// firstGapFor returns the start of the first text that had not arrived when a call was made.
+func (r *receipt) firstGapFor(call origin) textPosition {
 	end := startOfLine(1)
 	for _, part := range r.parts {
 		continues := part.from.compare(end) <= 0 && part.to.compare(end) > 0
@@ -101,7 +105,7 @@ func (r *receipt) isWholeFor(call origin) bool {
 			end = part.to
 		}
 	}
-	return end.line > r.lines
+	return end
 }
 
 func (r *receipt) add(v readValue, read origin) {
@@ -109,24 +113,25 @@ func (r *receipt) add(v readValue, read origin) {
 	slices.SortFunc(r.parts, func(a, b sentText) int { return a.from.compare(b.from) })
 }
 
-// has reports whether a version of a file had arrived when a call was made, or has no changes by
-// others that the model could have missed.
-func (s *receipts) has(key, version string, call origin) bool {
+// mayDestroy reports whether a call may destroy a version of a file. It may if only these tools have
+// changed the file, or if all of it had arrived when the call was made.
+func (s *receipts) mayDestroy(key, version string, call origin) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.byKey[key]
 	return r != nil && r.version == version && (r.own || r.isWholeFor(call))
 }
 
-// hasOnlyPart reports whether some of a version had arrived when a call was made, but not all.
-func (s *receipts) hasOnlyPart(key, version string, call origin) bool {
+// gapIn returns the first gap in a version of which only a part had arrived when a call was made.
+func (s *receipts) gapIn(key, version string, call origin) (gap textPosition, found bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.byKey[key]
 	if r == nil || r.version != version || r.isWholeFor(call) {
-		return false
+		return textPosition{}, false
 	}
-	return slices.ContainsFunc(r.parts, func(part sentText) bool { return !part.read.unknownTo(call) })
+	hasArrived := func(part sentText) bool { return !part.read.unknownTo(call) }
+	return r.firstGapFor(call), r.shifted || slices.ContainsFunc(r.parts, hasArrived)
 }
 
 // add notes that some of the lines of a file were read.
@@ -138,9 +143,13 @@ func (s *receipts) add(key, version string, v readValue, read origin) {
 	if sameVersion && r.isWholeFor(read) {
 		return
 	}
-	if !sameVersion || r.lines != v.Lines { // an edit has shifted the lines
-		r = &receipt{version: version, lines: v.Lines, own: sameVersion && r.own}
+	switch {
+	case !sameVersion:
+		r = &receipt{version: version, lines: v.Lines}
 		s.put(key, r)
+	case r.lines != v.Lines: // an edit has shifted the lines
+		r.shifted = len(r.parts) > 0
+		r.lines, r.parts = v.Lines, nil
 	}
 	r.add(v, read)
 }

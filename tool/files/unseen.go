@@ -18,7 +18,9 @@ import (
 // time at which the session began, also after a restart, and see [Workspace.Restore].
 //
 // An older file needs no read. But once the model has received only a part of it, such as its first
-// page, a write fails until the model has read the rest.
+// page, a write fails until the model has read all of it. After an edit that adds or removes lines,
+// it must then begin again. A removal of such a file or a move over it is still allowed, and
+// [ConfirmSeen] is not asked about it.
 //
 // A read in the same message does not count, because the model has not yet got its result. Neither
 // does cat in a shell, or naming the version. A program's read counts for the calls that the
@@ -78,7 +80,7 @@ func (w *workspace) mustBeSeen(ctx context.Context, call *tool.Invocation, p key
 	if err != nil || version == next {
 		return err
 	}
-	if !w.received.has(p.Key, version, originOf(ctx, call)) {
+	if !w.received.mayDestroy(p.Key, version, originOf(ctx, call)) {
 		return errUnseen
 	}
 	if w.confirmSeen == nil || w.received.isOwn(p.Key) {
@@ -97,17 +99,22 @@ func (w *workspace) mustBeSeen(ctx context.Context, call *tool.Invocation, p key
 	return w.mustHave(ctx, p.Rel, version) // an editor can have saved the file meanwhile
 }
 
-var errPartlyRead = errors.New("you have read only a part of it, and a write would lose the rest: " +
-	"use edit, or read all of it first; only if you mean to discard the rest, remove the file before you write")
-
 // mustNotBePartlyRead returns an error if a write may take a page for the whole file. The size of
 // the new text cannot tell, because the model may have added more than it has missed.
 func (w *workspace) mustNotBePartlyRead(write origin, p keys.Path, version, next string) error {
-	isChecked := w.protectedSince.Load() != nil && version != next
-	if isChecked && w.received.hasOnlyPart(p.Key, version, write) {
-		return errPartlyRead
+	if w.protectedSince.Load() == nil || version == next {
+		return nil
 	}
-	return nil
+	gap, isPartlyRead := w.received.gapIn(p.Key, version, write)
+	if !isPartlyRead {
+		return nil
+	}
+	from := fmt.Sprintf("offset %d", gap.line)
+	if gap.column > 1 {
+		from += fmt.Sprintf(", column %d", gap.column)
+	}
+	return fmt.Errorf("you have read only a part of it as it is now, and a write would lose the rest: use edit, or "+
+		"first read on from %s; only if you mean to discard the rest, remove the file before you write", from)
 }
 
 // treeMustBeSeen is mustBeSeen for all files below a directory.
