@@ -253,15 +253,20 @@ func BenchmarkLateSteps(b *testing.B) {
 
 func TestADeadlineKeepsAFailureThatReadsLikeAnExcessLength(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		model := func(ctx context.Context, _ harness.Request) (session.Message, error) {
+		model := func(ctx context.Context, r harness.Request) (session.Message, error) {
+			if len(r.Messages) == 1 { // so that there is something to cut
+				return session.Message{Content: tool.Text(strings.Repeat("Yes. ", 5000)).Content}, nil
+			}
 			<-ctx.Done()
 			return session.Message{}, deadline.Cause(ctx, errors.New("429: prompt is too long for your quota"))
 		}
 		agent, err := harness.New(t.Context(), session.OpenMemory(), harness.Config{Model: model})
 		require.NoError(t, err)
+		_, err = agent.Ask(t.Context(), "Well?")
+		require.NoError(t, err)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		_, err = agent.Ask(ctx, strings.Repeat("Go on. ", 1000))
+		_, err = agent.Ask(ctx, "Go on.")
 		assert.ErrorIs(t, err, context.DeadlineExceeded)
 		assert.ErrorContains(t, err, "your quota")
 	})

@@ -191,7 +191,7 @@ func (s *serverError) explain() (text string, kind error) {
 		return "the server does not accept the key", nil
 	case s.status == http.StatusPaymentRequired, s.says(noCredit):
 		return "the account has no credit left", nil
-	case s.says(refusedCall):
+	case s.says(refusedCall), s.status >= 500 && s.says(unreadableCall):
 		return "the server cannot read a call of the model", ErrUnavailable
 	case s.says(manyTools):
 		return "the server takes fewer tools: leave some out, or use code mode, which needs one", ErrTooManyTools

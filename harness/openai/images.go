@@ -15,7 +15,7 @@ var (
 	aboutImageFault  = regexp.MustCompile(`(?i)\bload|decod|identify|format|valid|corrupt|truncated|too large`)
 	aboutImageCount  = regexp.MustCompile(`(?i)(many|multiple|number of)[ -](\w+ )?image|\d images|image count|` +
 		`data-uri per request|(at most|more than|up to|only|only supports?) (\d+|one|a single) image`)
-	aboutLimit         = regexp.MustCompile(`(?i)many|maximum|limit|at most|more than|up to|only`)
+	aboutLimit         = regexp.MustCompile(`(?i)many|\bmax|at most|more than|up to|only (supports? )?(\d+|one|a single) image`)
 	aboutMissingVision = regexp.MustCompile(
 		`(?i)(^images|image inputs?|image_url|vision( add-on)?) (is|are) (not|only) (supported|enabled|loaded)|` +
 			`(support|required for) image input|not support (images\s*([.,]|$)|vision|multimodal)|` +
@@ -27,15 +27,18 @@ var badRequestStatuses = []int{
 }
 
 // leaveOutImages changes refused or w if err may be about the images that were sent. It reports
-// whether another request is worth a try.
-func (m *model) leaveOutImages(err error, sent *prompt, refused *omit.Parts, w *workarounds) bool {
+// whether the next request should go out at once. again says that it would otherwise follow a pause.
+func (m *model) leaveOutImages(err error, sent *prompt, refused *omit.Parts, w *workarounds, again bool) bool {
 	s, isRefusal := refusalIn(err)
 	if !isRefusal || w.has(noImages) || !mayBeAboutImages.Match(s.body) {
 		return false
 	}
 	found := addRefusedImages(refused, s, sent)
+	repeats := found && len(refused.Files) == 0
 	switch {
-	case found && len(refused.Files) == 0:
+	case repeats && again:
+		return false
+	case repeats:
 		m.notify(err, "at once")
 		return true
 	case found:

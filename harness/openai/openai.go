@@ -65,10 +65,11 @@
 // the server can no longer verify some reasoning, all reasoning up to that point is left out.
 //
 // The log records these parts, so that later requests leave out the same ones at once. Later images
-// and reasoning are sent as usual, and another model or host gets all images again. Because that
-// lasts, one error costs no image that the server has accepted before, unless it says that the new
-// ones exceed a limit on their number. And if the server fails with a status such as 500, reasoning
-// is left out only after the usual retries.
+// and reasoning are sent as usual, and another model or host gets all images again.
+//
+// An error can pass, so an image that the server has accepted is left out only after a second error,
+// or when new images exceed a limit on their number. Reasoning too is left out only after a retry,
+// if the status is that of a server's failure, such as 500.
 //
 // Schemas are always completed as the doc of Tool in package tool describes. Arguments are still
 // checked against the schema of the tool.
@@ -200,11 +201,11 @@ func (m *model) generate(ctx context.Context, r harness.Request) (session.Messag
 			a.reason, a.endCode = m.describe(err), codeOf(err)
 			return m.message(&a) // it counts as cut off
 		}
-		if next := m.workAround(err, p.Request, w, body, again); next != w {
+		if next := m.workAround(err, p.Request, w, body, attempt); next != w {
 			w = next
 			continue
 		}
-		mayBeImages := m.leaveOutImages(err, p, &refused, &w)
+		mayBeImages := m.leaveOutImages(err, p, &refused, &w, again)
 		if mayBeImages {
 			continue
 		}

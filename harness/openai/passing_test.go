@@ -38,14 +38,17 @@ func TestAcceptedImagesSurviveOneError(t *testing.T) {
 		{500, "failed to decode image", " ", "a:2 a:1"},
 		{400, "Too many images", " ", "a:2 a:1"},
 		{500, "Timed out while processing 2 images", "b ", "ab:2 ab:1"},
+		{500, "Time limit exceeded with 2 images: only 20 MiB free", "b ", "ab:2 ab:1"},
 	} {
-		s := newPickyServer(t, "", "")
-		s.turns("a")
-		var notices strings.Builder
-		s.config.Notices = &notices
-		s.failNext(1, tt.status, tt.wording)
-		assert.Equal(t, tt.want, s.turns(tt.turns), tt.wording)
-		assert.Contains(t, notices.String(), "trying again at once")
+		synctest.Test(t, func(t *testing.T) {
+			s := newPickyServer(t, "", "")
+			s.turns("a")
+			var notices strings.Builder
+			s.config.Notices = &notices
+			s.failNext(1, tt.status, tt.wording)
+			assert.Equal(t, tt.want, s.turns(tt.turns), tt.wording)
+			assert.Contains(t, notices.String(), map[int]string{400: "again at once", 500: "again in 1s"}[tt.status])
+		})
 	}
 }
 
@@ -57,7 +60,7 @@ func TestAnAcceptedImageIsLeftOutAfterTwoErrors(t *testing.T) {
 }
 
 func TestAnErrorThatQuotesACallChangesNoRequest(t *testing.T) {
-	const call = `<img src="images/logo.png" loading="lazy"> encrypted_content is not supported`
+	const call = `<img src="images/logo.png" loading="lazy"> encrypted_content is not supported: prompt is too long`
 	for _, wording := range []string{
 		"Failed to parse input at pos 90: ", "error parsing tool call: raw=", "tool call parsing failed: ",
 		"Failed to parse tool call arguments as JSON: ", "tool_use_failed: ",
@@ -73,8 +76,8 @@ func TestAnErrorThatQuotesACallChangesNoRequest(t *testing.T) {
 }
 
 func TestReasoningSurvivesAServerErrorThatPasses(t *testing.T) {
-	for _, status := range []int{500, 503} {
-		for failures, survives := range map[int]bool{1: true, 3: true, 4: false} {
+	for status, outlasted := range map[int]int{500: 1, 503: 3} {
+		for failures, survives := range map[int]bool{1: true, outlasted: true, outlasted + 1: false} {
 			synctest.Test(t, func(t *testing.T) {
 				s := newPickyServer(t, "", "")
 				s.turns("")
@@ -84,6 +87,17 @@ func TestReasoningSurvivesAServerErrorThatPasses(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestAWorkaroundThatLosesNothingWaitsForNoRetry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newPickyServer(t, "", "")
+		s.turns("")
+		s.failNext(1, 500, "Encrypted content is not supported.")
+		start := time.Now()
+		assert.Equal(t, ":2", s.turns(""))
+		assert.Zero(t, time.Since(start))
+	})
 }
 
 func TestADeadlineNamesTheLastFailure(t *testing.T) {

@@ -64,8 +64,8 @@ func refusalIn(err error) (s *serverError, isRefusal bool) {
 }
 
 // workAround adds a workaround for an error to w, if there is one that changes the request that
-// was sent. mayPass says that the same request would otherwise be sent again after a pause.
-func (m *model) workAround(err error, r harness.Request, w workarounds, sent []byte, mayPass bool) workarounds {
+// was sent.
+func (m *model) workAround(err error, r harness.Request, w workarounds, sent []byte, attempt int) workarounds {
 	s, isRefusal := refusalIn(err)
 	if !isRefusal {
 		return w
@@ -74,8 +74,8 @@ func (m *model) workAround(err error, r harness.Request, w workarounds, sent []b
 		if !refusal.wording.Match(s.body) {
 			continue
 		}
-		if refusal.change == noStaleReasoning && mayPass {
-			continue // the log would record it for good, so the ordinary retries come first
+		if refusal.change == noStaleReasoning && mayPass(s, attempt) {
+			continue // the log would record it for good, so an ordinary retry comes first
 		}
 		if body, _ := m.request(r, w|refusal.change); !bytes.Equal(body, sent) {
 			if refusal.lasts {
@@ -86,6 +86,13 @@ func (m *model) workAround(err error, r harness.Request, w workarounds, sent []b
 		}
 	}
 	return w
+}
+
+// mayPass reports whether an error is worth a retry of the same request before it is believed. The
+// status 500 gets only one, because proxies also use it for refusals that last.
+func mayPass(s *serverError, attempt int) bool {
+	_, again := pauseAfter(s, attempt)
+	return again && (attempt == 1 || s.status != http.StatusInternalServerError)
 }
 
 // simpleIDsMayHelp reports whether a request that is about to be given up is worth a last try

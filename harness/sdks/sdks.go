@@ -2,9 +2,9 @@
 // itself. A copy gets no fixes, so first see whether package harness serves you: it has a whole loop.
 //
 // The files anthropic.go, openai.go and google.go each begin with the loop. Below it stands the same
-// loop without keywave, which runs the calls one by one. The files named *_stream.go have
-// loops that show the text as it comes, including one for OpenAI's chat completions.
-// Copy the loop that you need, together with calls.go and attachments.go.
+// loop without keywave, which runs the calls one by one. The files named *_stream.go have loops that
+// show the text as it comes, including one for OpenAI's chat completions. Copy the loop that you
+// need, together with calls.go and attachments.go.
 //
 // Each loop adds to a history that belongs to its caller. Keep that history even if the loop returns an
 // error: it shows the work that was done, and the provider accepts it with the user's next message.

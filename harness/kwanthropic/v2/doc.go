@@ -54,9 +54,9 @@
 //     and the agent shortens the conversation before its next request.
 //   - If the output does not match a strict schema, the answer counts as cut off, and no call runs.
 //   - If the API rejects an image or a PDF, the files that Claude has not seen yet are replaced by a
-//     short notice, in this and all later requests. If that does not help, the older files are
-//     replaced too. If there are too many files or PDF pages, the older ones are replaced first. If
-//     the request has no new file, it is first repeated once, because the error may pass.
+//     short notice, in this and all later requests. If there are none, the request is repeated once,
+//     because the error may pass. If that does not help, the older files are replaced too. If there
+//     are too many files or PDF pages, the older ones are replaced first.
 //
 // # Outages
 //

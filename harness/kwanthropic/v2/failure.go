@@ -39,10 +39,13 @@ func withoutURL(err error) error {
 	return err
 }
 
-// peek returns the start of a response's body, and leaves the whole body for the SDK.
+// peek returns the start of a response's body, and leaves the whole body for the SDK. It reads only
+// once, because a body that stalls halfway must not hold up a retry.
 func peek(response *http.Response) string {
 	body := response.Body
-	start, _ := io.ReadAll(io.LimitReader(body, maxFailure)) // the SDK meets an error again
+	start := make([]byte, maxFailure)
+	n, _ := body.Read(start) // the SDK meets an error again
+	start = start[:n]
 	response.Body = struct {
 		io.Reader
 		io.Closer

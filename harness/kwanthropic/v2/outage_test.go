@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -87,6 +88,14 @@ type roundTripper func(*http.Request) (*http.Response, error)
 
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
+// stalling returns a body that sends nothing more after its start.
+func stalling(r *http.Request, start string) io.ReadCloser {
+	body, w := io.Pipe()
+	context.AfterFunc(r.Context(), func() { w.CloseWithError(r.Context().Err()) })
+	go io.WriteString(w, start)
+	return body
+}
+
 func TestADeadlineNamesTheLastFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		attempts := 0
@@ -98,6 +107,15 @@ func TestADeadlineNamesTheLastFailure(t *testing.T) {
 			<-r.Context().Done()
 			return nil, r.Context().Err()
 		})}
+		streams := 0
+		failsAndThenStalls := &http.Client{Transport: roundTripper(func(r *http.Request) (*http.Response, error) {
+			streams++
+			start := started
+			if streams == 1 {
+				start += overloaded
+			}
+			return &http.Response{StatusCode: 200, Body: stalling(r, start), Request: r}, nil
+		})}
 		signing := option.WithMiddleware(func(*http.Request, option.MiddlewareNext) (*http.Response, error) {
 			return nil, errors.New("the login has expired")
 		})
@@ -107,6 +125,7 @@ func TestADeadlineNamesTheLastFailure(t *testing.T) {
 		}{
 			"kwanthropic: no such host":      {client: failsAndThenHangs},
 			"the login has expired":          {failingFor(0, 0, ""), []option.RequestOption{signing}},
+			"Overloaded":                     {client: failsAndThenStalls},
 			"status 429: spend limit":        {client: failingFor(time.Hour, 429, "spend limit")},
 			"status 502: <html>":             {client: failingFor(time.Hour, 502, strings.Repeat("<html>", 1e5))},
 			"stream has failed: .*verloaded": {client: failingFor(time.Hour, 200, started+overloaded)},
@@ -125,6 +144,17 @@ func TestADeadlineChangesNothingBeforeItComes(t *testing.T) {
 		answer, err := askWithin(t, 16*time.Second, failingFor(11*time.Second, 529, "Overloaded"))
 		assert.NoError(t, err)
 		assert.Equal(t, "Done.", answer)
+
+		attempts, healthy := 0, failingFor(0, 0, "").Transport
+		stallsOnce := &http.Client{Transport: roundTripper(func(r *http.Request) (*http.Response, error) {
+			attempts++
+			if attempts > 1 {
+				return healthy.RoundTrip(r)
+			}
+			return &http.Response{StatusCode: 503, Body: stalling(r, "{"), Request: r}, nil
+		})}
+		_, err = askWithin(t, time.Minute, stallsOnce)
+		assert.NoError(t, err)
 
 		long := encode(object{"error": object{"message": strings.Repeat("x", 2000) + " is wrong"}})
 		_, err = askWithin(t, time.Minute, failingFor(time.Hour, 400, long))
