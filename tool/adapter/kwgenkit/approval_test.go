@@ -53,15 +53,19 @@ func inEditor(t *testing.T, calls string, test func(*testing.T, *editor)) {
 		e.script.results = make([]string, len(e.script.calls))
 		e.model, e.add = e.script.define(e.g), ai.NewTool("add", "", e.run)
 		synctest.Test(t, func(t *testing.T) {
-			claims := func(in addition) (plan.Call, error) { return plan.Writes(strings.Split(in.Files, "")...), nil }
 			var err error
-			e.guard, err = adapter.New(adapter.Config{Funcs: map[string]adapter.Func{"add": adapter.Typed(claims)}})
+			e.guard, err = adapter.New(e.config())
 			require.NoError(t, err)
 			e.t = t
 			test(t, e)
 			time.Sleep(time.Minute) // for the calls that Genkit has left behind
 		})
 	}
+}
+
+func (e *editor) config() adapter.Config {
+	claims := func(in addition) (plan.Call, error) { return plan.Writes(strings.Split(in.Files, "")...), nil }
+	return adapter.Config{Funcs: map[string]adapter.Func{"add": adapter.Typed(claims)}}
 }
 
 func (e *editor) run(_ *ai.ToolContext, in addition) (string, error) {
@@ -174,6 +178,16 @@ func TestARestartThatGenkitIgnoresDelaysNoOther(t *testing.T) {
 	})
 }
 
+func TestAResponseWinsOverARestart(t *testing.T) {
+	inEditor(t, "a:1 a:2 a:1", func(t *testing.T, e *editor) {
+		paused, start := e.begin(holding("12")), time.Now()
+		declined := ai.WithToolResponses(e.add.Respond(paused.Interrupts()[0], "declined", nil))
+		e.resume(paused, e.restarts(paused.Interrupts()), declined)
+		assert.Equal(t, "21", e.files["a"])
+		assert.Zero(t, time.Since(start))
+	})
+}
+
 func TestAReplacedInputKeepsItsPlace(t *testing.T) {
 	inEditor(t, "b:1 a:2", func(t *testing.T, e *editor) {
 		paused := e.begin(holding("12"))
@@ -202,8 +216,8 @@ func TestADeniedCallDoesNotFailTheRun(t *testing.T) {
 
 func TestASlowHookChangesNoOrder(t *testing.T) {
 	inEditor(t, "a:1 ab:2 b:3", func(t *testing.T, e *editor) {
-		// The third call comes when the second has given up, and before the first.
-		delays := map[string]time.Duration{"1": 20 * time.Second, "3": 15 * time.Second}
+		// The second call gives up before the others come.
+		delays := map[string]time.Duration{"1": 15 * time.Second, "3": 20 * time.Second}
 		e.begin(func(in addition) (string, error) {
 			if e.script.results[0] == "" {
 				time.Sleep(delays[in.Text])
@@ -211,6 +225,35 @@ func TestASlowHookChangesNoOrder(t *testing.T) {
 			return "", nil
 		})
 		assert.Equal(t, map[string]string{"a": "12", "b": "23"}, e.files)
+	})
+}
+
+func TestNoCallPassesOneThatIsJustBeingTurnedAway(t *testing.T) {
+	inEditor(t, "a:1 ab:2 b:3", func(t *testing.T, e *editor) {
+		config := e.config()
+		config.Observer = func(ctx context.Context, _ adapter.Call, _ exec.Caller) (context.Context, func(adapter.Event)) {
+			return ctx, func(event adapter.Event) {
+				if event.Err != nil { // the call has lost its place, and the adapter does not know that yet
+					time.Sleep(time.Second)
+				}
+			}
+		}
+		e.guard, _ = adapter.New(config)
+		paused := e.begin(holding("1"))
+		e.resume(paused, e.restarts(paused.Interrupts()))
+		assert.Equal(t, map[string]string{"a": "12", "b": "23"}, e.files)
+	})
+}
+
+func TestUnrelatedCallsPassOneThatWaitsForAHeldCall(t *testing.T) {
+	inEditor(t, "a:1 a:2 b:3 b:4", func(t *testing.T, e *editor) {
+		e.begin(func(in addition) (string, error) {
+			if in.Files == "b" {
+				time.Sleep(time.Second)
+			}
+			return holding("1")(in)
+		})
+		assert.Equal(t, map[string]string{"b": "34"}, e.files)
 	})
 }
 

@@ -10,14 +10,16 @@
 //
 // When a tool interrupts, later calls that conflict with it are not run. Their result tells the
 // model to make them again. They do not interrupt too, because their tools would take the restart
-// for an approval. The same happens if a hook, such as ToolApproval, holds a call back or answers it
-// in place of the tool. The adapter cannot see that, so it first waits 10 seconds for the call, or
-// the time of [exec.Patience]. The later calls of the message that have not started by then get that
-// result too.
+// for an approval.
 //
-// Resume with [Generate], and pass the restarts in the order of their calls in the model's message,
-// which is that of [ai.ModelResponse.Interrupts]. Conflicting restarts run in the order in which you
-// pass them.
+// A hook, such as ToolApproval, can keep a call from its tool. The adapter cannot see hooks, so a
+// later conflicting call waits for 10 seconds, or the time of [exec.Patience]. The model is then told
+// to repeat that call, and all later ones that have not started.
+//
+// Resume with [Generate]. Give each interrupt of the last response a restart or a response, and pass
+// no others. Conflicting restarts run in the order in which you pass them, so keep that of
+// [ai.ModelResponse.Interrupts]. A call that the model must repeat runs after all of them. Decline a
+// call with a response, because equal restarts can get each other's metadata.
 //
 // Genkit returns at the first error of a tool, and at an unknown tool or invalid arguments. The calls
 // of that message that have not started then never start. Those that run go on, as without keywave.
@@ -52,7 +54,7 @@ import (
 )
 
 // Generate is [genkit.Generate] with the guard before all tools. For [ai.WithMiddleware], which
-// Genkit accepts only once, use [Prepare]. To stream, pass [ai.WithStreaming].
+// Genkit 1.4 accepts only once, use [Prepare]. To stream, pass [ai.WithStreaming].
 func Generate(ctx context.Context, guard *adapter.Guard, g *genkit.Genkit, opts ...ai.GenerateOption) (*ai.ModelResponse, error) {
 	registry, option := prepare(guard, g, nil)
 	defer registry.run.giveUp() // a resume can also fail without an error of a tool
@@ -79,8 +81,9 @@ func withGenkit(ctx context.Context, g *genkit.Genkit) context.Context {
 // [ai.GenerateData] or the like. Pass both. The option includes the given middleware.
 //
 // Do not resume that way, but with [Generate], which can also stream. Prepare cannot see the
-// restarts, so they would run in any order. Nor can it give the context the Genkit that middleware
-// such as Fallback needs.
+// restarts, so they would run in any order. With Genkit 1.4, an ordered resume must therefore do
+// without [ai.WithMiddleware]. Prepare also cannot put Genkit into the context, which middleware such
+// as Fallback needs.
 //
 // Cancel the context of that call when it has returned. Otherwise queued restarts can still start
 // after a resume that Genkit has refused.
@@ -190,15 +193,14 @@ func (t tool) RunJSON(ctx context.Context, input json.RawMessage, cb func(contex
 			m.givenUp.Store(true)
 		}
 	}
-	hadTurn := false
 	err := m.order.Run(ctx, c.Call, func(ctx context.Context) (err error) {
-		hadTurn = true
+		c.hadTurn.Store(true)
 		if m.givenUp.Load() {
 			// An error could reach Genkit before the one that has ended the message, and hide it.
 			c.output, err = json.Marshal(ai.MultipartToolResponse{Output: givenUp})
 			return cmp.Or(err, adapter.ErrResult)
 		}
-		if m.followsTurnedAway(c) {
+		if m.followsTurnedAway(ctx, t.run.guard, c) {
 			return exec.ErrPaused
 		}
 		c.output, err = t.Action.RunJSON(ctx, input, cb)
@@ -208,7 +210,7 @@ func (t tool) RunJSON(ctx context.Context, input json.RawMessage, cb func(contex
 		giveUpAfter(err) // before the call leaves, or the next one could start first
 		return err
 	})
-	if !hadTurn && errors.Is(err, exec.ErrAbsent) { // a hook has kept an earlier call from its tool
+	if !c.hadTurn.Load() && errors.Is(err, exec.ErrAbsent) { // a hook has kept an earlier call from its tool
 		c.turnedAway.Store(true)
 		err = exec.ErrPaused
 	}

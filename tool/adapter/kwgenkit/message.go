@@ -32,6 +32,7 @@ type call struct {
 	taken   atomic.Bool
 	output  json.RawMessage
 
+	hadTurn    atomic.Bool
 	turnedAway atomic.Bool // it has waited in vain for an earlier call, and has lost its place
 }
 
@@ -93,18 +94,4 @@ func (m *message) take(name, arguments string) *call {
 		}
 	}
 	return &call{Call: adapter.Call{Name: name, Arguments: arguments}}
-}
-
-// followsTurnedAway reports whether a call before c was turned away. The model will make that call
-// again, and the order no longer knows whether c conflicts with it.
-func (m *message) followsTurnedAway(c *call) bool {
-	for _, earlier := range m.calls {
-		if earlier == c {
-			break
-		}
-		if earlier.turnedAway.Load() {
-			return true
-		}
-	}
-	return false
 }

@@ -13,14 +13,14 @@ import (
 
 func TestAnOptionOfAnUnknownFormIsAnError(t *testing.T) {
 	for _, option := range []any{&struct{ Restarts []*ai.Part }{}, &struct{ RestartParts []ai.Part }{}, func() {}} {
-		_, err := restartParts(reflect.ValueOf(option))
+		_, err := partsIn(reflect.ValueOf(option), "RestartParts")
 		assert.ErrorContains(t, err, "cannot keep the order of restarts")
 	}
 }
 
 func TestPartsThatAreNoRestartsAreLeftToGenkit(t *testing.T) {
 	option := ai.WithToolRestarts(nil, ai.NewTextPart("a"), ai.NewToolRequestPart(nil))
-	restarts, err := restartsIn([]ai.GenerateOption{option})
+	restarts, err := restartsIn([]ai.GenerateOption{option, ai.WithToolResponses(nil, ai.NewTextPart("a"))})
 	require.NoError(t, err)
 	assert.Empty(t, restarts)
 }
