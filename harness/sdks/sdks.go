@@ -52,7 +52,7 @@
 //
 //	chat := asyncChat{
 //		tools:    tools,
-//		slow:     []string{"build", "test", "deploy", "status", "edit"}, // also the quick tools that conflict
+//		slow:     []string{"build", "test", "deploy", "status", "edit"}, // and all that conflict
 //		pipeline: &tool.Pipeline{SkipDependents: true}, // no deploy after a failed test
 //		said:     said,
 //		show:     show,

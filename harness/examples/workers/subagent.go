@@ -40,7 +40,7 @@ func (h *host) subAgents() ([]*tool.Tool, error) {
 
 // runAgent is the Run of both tools.
 func (h *host) runAgent(ctx context.Context, in task) (string, error) {
-	if tool.InvocationOf(ctx).Class.Exclusive() { // as after an error of Classify; nothing would confine it
+	if tool.InvocationOf(ctx).Class.Exclusive() { // Classify has found no key for the folder
 		return "", fmt.Errorf("%q is not a folder in the workspace: use a path such as src, or . for all", in.Folder)
 	}
 	tools, err := h.newTools() // its own, because they remember what one agent has read
