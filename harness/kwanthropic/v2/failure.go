@@ -43,6 +43,9 @@ func withoutURL(err error) error {
 // once, because a body that stalls halfway must not hold up a retry.
 func peek(response *http.Response) string {
 	body := response.Body
+	if body == nil { // a middleware has made the response
+		return ""
+	}
 	start := make([]byte, maxFailure)
 	n, _ := body.Read(start) // the SDK meets an error again
 	start = start[:n]

@@ -119,6 +119,9 @@ func TestADeadlineNamesTheLastFailure(t *testing.T) {
 		signing := option.WithMiddleware(func(*http.Request, option.MiddlewareNext) (*http.Response, error) {
 			return nil, errors.New("the login has expired")
 		})
+		breaker := option.WithMiddleware(func(r *http.Request, _ option.MiddlewareNext) (*http.Response, error) {
+			return &http.Response{StatusCode: 503, Request: r}, nil
+		})
 		for want, tt := range map[string]struct {
 			client  *http.Client
 			options []option.RequestOption
@@ -126,6 +129,7 @@ func TestADeadlineNamesTheLastFailure(t *testing.T) {
 			"kwanthropic: no such host":      {client: failsAndThenHangs},
 			"the login has expired":          {failingFor(0, 0, ""), []option.RequestOption{signing}},
 			"Overloaded":                     {client: failsAndThenStalls},
+			"status 503":                     {failingFor(0, 0, ""), []option.RequestOption{breaker}},
 			"status 429: spend limit":        {client: failingFor(time.Hour, 429, "spend limit")},
 			"status 502: <html>":             {client: failingFor(time.Hour, 502, strings.Repeat("<html>", 1e5))},
 			"stream has failed: .*verloaded": {client: failingFor(time.Hour, 200, started+overloaded)},
