@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -19,6 +20,7 @@ import (
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/session"
+	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/keys"
 )
@@ -283,5 +285,31 @@ func TestACancelReachesAWorker(t *testing.T) {
 		_, err = agent.Ask(ctx, "lead")
 		assert.ErrorIs(t, err, context.DeadlineExceeded)
 		assert.Equal(t, "new missing", p.file("a/x")+" "+p.file("a/late"))
+	})
+}
+
+func TestTheMainAgentIsBoundedAndSharesItsDomainWithWorkers(t *testing.T) {
+	inProject(t, func(t *testing.T, p *project) {
+		domain, start := exec.NewDomain(), time.Now()
+		build := func(context.Context, int) (int, error) {
+			time.Sleep(time.Hour)
+			return 0, nil
+		}
+		go exec.Run(t.Context(), []plan.Call{{}}, build, exec.In(domain))
+		p.scripts["lead"] = slices.Repeat([]session.Message{message(p.delegate("work", "a", message(read("a/x"))))}, 101)
+		agent, err := p.newAgent(t.Context(), session.OpenMemory(), domain)
+		require.NoError(t, err)
+		_, err = agent.Ask(t.Context(), "lead")
+		assert.ErrorIs(t, err, harness.ErrLimit)
+		assert.Greater(t, time.Since(start), time.Hour, "the worker's read has waited for the build")
+	})
+}
+
+func TestAFailedReviewSkipsNoLaterEdit(t *testing.T) {
+	inProject(t, func(t *testing.T, p *project) {
+		p.pipeline.SkipDependents = true
+		results := p.lead(message(p.delegate("review", "a", session.Message{}), write("a/x", "new")))
+		assert.Contains(t, results[0], "without an answer")
+		assert.Equal(t, "new", p.file("a/x"))
 	})
 }
