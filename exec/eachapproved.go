@@ -54,7 +54,7 @@ func EachApproved[C, R any](
 	return m.each(ctx, opts)
 }
 
-// An approver is what the calls of an EachApproved take turns at.
+// An approver lets the calls of an EachApproved be approved one after another.
 type approver[C any] struct {
 	ctx     context.Context // of the whole message
 	approve func(context.Context, C) error
@@ -111,7 +111,7 @@ func (j *askingJob[C, R]) endTurn(ctx context.Context) {
 
 // ask calls approve, unless the message is cancelled.
 func (a *approver[C]) ask(ctx context.Context, call C) error {
-	// The previous approve can have seen the cancel of the message before that has reached ctx.
+	// A cancel reaches ctx a little later than a.ctx, and can have ended the previous question by then.
 	if cause := context.Cause(a.ctx); cause != nil {
 		return cause
 	}

@@ -208,9 +208,9 @@ func (a *Async) mustWait(calls []Call) bool {
 //
 // With [Pipeline.SkipDependents], a cancelled change counts as failed. Otherwise the calls that
 // were waiting for it can now start. So to cancel several calls, begin with the one that was added
-// last. That does not hold back a call that waits only for a limit: it can take the place of a
-// cancelled call before its own cancel comes. A call whose look-up the cancel interrupts has
-// unknown claims, and so counts as exclusive.
+// last. Even then, a call that lacks only a place in a limit can take that of a cancelled call
+// before its own cancel comes. A call whose look-up the cancel interrupts has unknown claims, and
+// so counts as exclusive.
 //
 // If the body outlasts the [exec.GracePeriod], it is abandoned, and no other call of this Async
 // starts any more: see [Async.Start].

@@ -69,7 +69,9 @@
 // repeated at least three times, and until 30 seconds have passed, with at most 47 seconds of
 // pauses. If both kinds of failure alternate, the pauses can add up to three minutes.
 //
-// If the deadline of the turn comes first, its error also names the last failure.
+// If the deadline of the turn comes first, its error also names the last failure. For that, a turn
+// with a deadline reads the start of each error response. So a server that sends an error status and
+// then stays silent delays the retry, for as long as a stream may be silent.
 //
 // # Limits
 //

@@ -31,8 +31,8 @@
 // The adapter only moves results, so it keeps what your middleware has changed in them. A hook that
 // changes a result must keep its Metadata, by which the adapter tells those of equal calls apart.
 //
-// Some of the middleware that comes with newer versions of Genkit does not work with the adapter.
-// The README of package adapter lists it.
+// Some of the middleware that comes with newer versions of Genkit has limits with the adapter.
+// The README of package adapter lists them.
 package kwgenkit
 
 import (
