@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat 9cd7c86b4b01728f98fb6c0af40a43700cf8e286 $(MODULES)
+	.ci/compat 129bf5af5f5bafbb83356cc5eb9af64c1f3bff02 $(MODULES)
