@@ -23,8 +23,12 @@ import (
 	"github.com/keywave-go/keywave/tool/adapter/kwgenkit"
 )
 
-// An addition appends a text to some files, each of which is named by a letter.
-type addition struct{ Files, Text string }
+// An addition appends a text to some files, each of which is named by a letter. Its fields
+// are not in alphabetical order, so its JSON differs from that of a map.
+type addition struct {
+	Text, Files string
+	Style       map[string]any `json:",omitempty"`
+}
 
 // An editor is a host with the tool "add", whose model repeats each call until it has run.
 type editor struct {
@@ -35,6 +39,7 @@ type editor struct {
 	script *script
 	model  ai.GenerateOption
 	fails  error // is returned by the tool
+	asks   bool  // the tool interrupts, unless it is restarted
 
 	mu    sync.Mutex
 	files map[string]string
@@ -68,7 +73,10 @@ func (e *editor) config() adapter.Config {
 	return adapter.Config{Funcs: map[string]adapter.Func{"add": adapter.Typed(claims)}}
 }
 
-func (e *editor) run(_ *ai.ToolContext, in addition) (string, error) {
+func (e *editor) run(ctx *ai.ToolContext, in addition) (string, error) {
+	if e.asks && ctx.Resumed == nil {
+		return "", ctx.Interrupt(nil)
+	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, file := range in.Files {
@@ -78,7 +86,7 @@ func (e *editor) run(_ *ai.ToolContext, in addition) (string, error) {
 }
 
 // A hook runs where WrapTool does, which Genkit 1.4 lacks. With an answer or an error it skips the tool.
-type hook func(addition) (answer string, err error)
+type hook func(*addition) (answer string, err error)
 
 type wrappingRegistry struct {
 	api.Registry
@@ -101,11 +109,12 @@ type wrappedAction struct {
 func (a wrappedAction) RunJSON(ctx context.Context, input json.RawMessage, cb func(context.Context, json.RawMessage) error) (json.RawMessage, error) {
 	var in addition
 	_ = json.Unmarshal(input, &in)
-	answer, err := a.hook(in)
+	answer, err := a.hook(&in)
 	if answer != "" || err != nil {
 		output, _ := json.Marshal(ai.MultipartToolResponse{Output: answer})
 		return output, err
 	}
+	input, _ = json.Marshal(in)
 	return a.Action.RunJSON(ctx, input, cb)
 }
 
@@ -119,7 +128,7 @@ func (e *editor) begin(hook hook) *ai.ModelResponse {
 
 // holding returns a hook that interrupts the calls with one of these texts.
 func holding(texts string) hook {
-	return func(in addition) (string, error) {
+	return func(in *addition) (string, error) {
 		if strings.Contains(texts, in.Text) {
 			return "", new(ai.ToolContext).Interrupt(nil)
 		}
@@ -189,12 +198,56 @@ func TestAResponseWinsOverARestart(t *testing.T) {
 }
 
 func TestAReplacedInputKeepsItsPlace(t *testing.T) {
-	inEditor(t, "b:1 a:2", func(t *testing.T, e *editor) {
-		paused := e.begin(holding("12"))
-		restarts := e.restarts(paused.Interrupts())
-		restarts[0] = e.add.Restart(paused.Interrupts()[0], &ai.RestartOptions{ReplaceInput: addition{"a", "0"}})
-		e.resume(paused, restarts)
-		assert.Equal(t, map[string]string{"a": "02"}, e.files)
+	for _, input := range []any{
+		addition{Files: "a", Text: "0"},
+		map[string]any{"Files": "a", "Text": "0", "Style": map[string]any{"id": int64(1<<60 + 1)}},
+		json.RawMessage(`{ "Files": "\u0061", "Style": {"z": [{"b": 1.0, "a": "<"}], "y": 2}, "Text": "0" }`),
+	} {
+		inEditor(t, "a:1 b:2 a:3", func(t *testing.T, e *editor) {
+			paused, start := e.begin(holding("123")), time.Now()
+			restarts := e.restarts(paused.Interrupts())
+			restarts[1] = e.add.Restart(paused.Interrupts()[1], &ai.RestartOptions{ReplaceInput: input})
+			e.resume(paused, restarts)
+			assert.Equal(t, map[string]string{"a": "103"}, e.files)
+			assert.Zero(t, time.Since(start))
+		})
+	}
+}
+
+func TestACallThatAHookHasChangedRunsBeforeThoseThatWaitForIt(t *testing.T) {
+	inEditor(t, "a:1 a:2", func(t *testing.T, e *editor) {
+		e.begin(func(in *addition) (string, error) {
+			if in.Text == "1" {
+				time.Sleep(time.Second) // until the second call waits
+				in.Text = "X"
+			}
+			return "", nil
+		})
+		assert.Equal(t, "X2", e.files["a"])
+	})
+}
+
+func TestResumingInALoopRunsEveryCall(t *testing.T) {
+	inEditor(t, "a:1 a:2 a:3", func(t *testing.T, e *editor) {
+		e.asks = true
+		var rounds []string
+		for response := e.begin(holding("")); len(response.Interrupts()) > 0; {
+			response = e.resume(response, e.restarts(response.Interrupts()))
+			rounds = append(rounds, e.files["a"])
+		}
+		assert.Equal(t, []string{"1", "12", "123"}, rounds)
+	})
+}
+
+func TestARestartFromAnEarlierRoundKeepsConflictingOnesFromRunning(t *testing.T) {
+	inEditor(t, "a:1 a:2", func(t *testing.T, e *editor) {
+		e.asks = true
+		first := e.begin(holding(""))
+		old := e.restarts(first.Interrupts())
+		second, start := e.resume(first, old), time.Now()
+		e.resume(second, append(old, e.restarts(second.Interrupts())...))
+		assert.Equal(t, "1", e.files["a"])
+		assert.Equal(t, 10*time.Second, time.Since(start))
 	})
 }
 
@@ -209,7 +262,7 @@ func TestAHeldCallDoesNotFailTheRun(t *testing.T) {
 
 func TestADeniedCallDoesNotFailTheRun(t *testing.T) {
 	inEditor(t, "a:1 a:2", func(t *testing.T, e *editor) {
-		e.begin(func(in addition) (string, error) { return map[string]string{"1": "denied"}[in.Text], nil })
+		e.begin(func(in *addition) (string, error) { return map[string]string{"1": "denied"}[in.Text], nil })
 		assert.Equal(t, []string{"denied", "added 2"}, e.script.results)
 	})
 }
@@ -218,7 +271,7 @@ func TestASlowHookChangesNoOrder(t *testing.T) {
 	inEditor(t, "a:1 ab:2 b:3", func(t *testing.T, e *editor) {
 		// The second call gives up before the others come.
 		delays := map[string]time.Duration{"1": 15 * time.Second, "3": 20 * time.Second}
-		e.begin(func(in addition) (string, error) {
+		e.begin(func(in *addition) (string, error) {
 			if e.script.results[0] == "" {
 				time.Sleep(delays[in.Text])
 			}
@@ -247,7 +300,7 @@ func TestNoCallPassesOneThatIsJustBeingTurnedAway(t *testing.T) {
 
 func TestUnrelatedCallsPassOneThatWaitsForAHeldCall(t *testing.T) {
 	inEditor(t, "a:1 a:2 b:3 b:4", func(t *testing.T, e *editor) {
-		e.begin(func(in addition) (string, error) {
+		e.begin(func(in *addition) (string, error) {
 			if in.Files == "b" {
 				time.Sleep(time.Second)
 			}

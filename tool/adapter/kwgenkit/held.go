@@ -2,6 +2,7 @@ package kwgenkit
 
 import (
 	"context"
+	"slices"
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
@@ -14,10 +15,8 @@ import (
 // followsTurnedAway reports whether c, which has its turn, must follow a call that was turned away.
 func (m *message) followsTurnedAway(ctx context.Context, guard *adapter.Guard, c *call) bool {
 	followsAbsent := false
-	for _, earlier := range m.calls {
+	for _, earlier := range m.callsBefore(c) {
 		switch {
-		case earlier == c:
-			return false
 		case earlier.turnedAway.Load():
 			return true
 		case !earlier.taken.Load():
@@ -28,6 +27,19 @@ func (m *message) followsTurnedAway(ctx context.Context, guard *adapter.Guard, c
 		}
 	}
 	return false
+}
+
+// callsBefore returns the calls that are certain to be earlier than c.
+func (m *message) callsBefore(c *call) []*call {
+	at := slices.Index(m.calls, c)
+	if at < 0 { // a hook has changed it, so it can be any call of its tool that has not come
+		mayBeOriginal := func(other *call) bool { return other.Name == c.Name && !other.taken.Load() }
+		at = slices.IndexFunc(m.calls, mayBeOriginal)
+	}
+	if at < 0 {
+		return nil
+	}
+	return m.calls[:at]
 }
 
 // wouldWaitFor reports whether c cannot have its turn while an earlier call has its place.

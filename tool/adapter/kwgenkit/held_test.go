@@ -37,3 +37,17 @@ func TestAWaitingCallHoldsBackNoImmediateCallAndCostsNoLookup(t *testing.T) {
 	assert.False(t, m.followsTurnedAway(t.Context(), guard, refund))
 	assert.Zero(t, lookups)
 }
+
+func TestAChangedCallIsTurnedAwayOnlyForAnEarlierOne(t *testing.T) {
+	held, original := &call{Call: adapter.Call{Name: "shell"}}, &call{Call: adapter.Call{Name: "write"}}
+	turnedAway := &call{Call: adapter.Call{Name: "write"}}
+	turnedAway.taken.Store(true)
+	turnedAway.turnedAway.Store(true)
+	isTurnedAway := func(calls ...*call) bool {
+		m := &message{calls: calls}
+		return m.followsTurnedAway(t.Context(), nil, m.take("write", json.RawMessage(`{"added": 1}`)))
+	}
+	assert.True(t, isTurnedAway(held, turnedAway, original))
+	assert.False(t, isTurnedAway(held, original, turnedAway))
+	assert.False(t, isTurnedAway(held, turnedAway))
+}

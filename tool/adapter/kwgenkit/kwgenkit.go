@@ -16,10 +16,11 @@
 // later conflicting call waits for 10 seconds, or the time of [exec.Patience]. The model is then told
 // to repeat that call, and all later ones that have not started.
 //
-// Resume with [Generate]. Give each interrupt of the last response a restart or a response, and pass
-// no others. Conflicting restarts run in the order in which you pass them, so keep that of
-// [ai.ModelResponse.Interrupts]. A call that the model must repeat runs after all of them. Decline a
-// call with a response, because equal restarts can get each other's metadata.
+// Resume with [Generate], in a loop, until a response has no interrupt. Give each interrupt of the
+// last response a restart or a response, and pass no others. Conflicting restarts run in the order
+// in which you pass them, so keep that of [ai.ModelResponse.Interrupts]. A call that the model must
+// repeat runs after all of them. Decline a call with a response, because equal restarts can get
+// each other's metadata.
 //
 // Genkit returns at the first error of a tool, and at an unknown tool or invalid arguments. The calls
 // of that message that have not started then never start. Those that run go on, as without keywave.
@@ -182,7 +183,7 @@ const (
 
 func (t tool) RunJSON(ctx context.Context, input json.RawMessage, cb func(context.Context, json.RawMessage) error) (json.RawMessage, error) {
 	m := t.run.message.Load()
-	c := m.take(t.Name(), string(input))
+	c := m.take(t.Name(), input)
 	invalid := validate.Strict(t.Desc().InputSchema).Check(c.Arguments)
 	ctx = hint.With(ctx, hint.Facts{Validate: func() error { return invalid }, Enforced: true})
 	isResult := func(err error) bool { // invalid arguments end the run, as without a guard

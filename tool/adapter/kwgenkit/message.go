@@ -87,11 +87,17 @@ func encode(input any) (string, error) {
 }
 
 // take returns the first such call that has not begun, or else a new one.
-func (m *message) take(name, arguments string) *call {
+func (m *message) take(name string, input json.RawMessage) *call {
+	// Genkit passes the input of a restart as the host has spelled it, so the texts can differ.
+	arguments, _ := encode(input) // after an error, it is empty and matches no call
 	for _, c := range m.calls {
-		if c.Name == name && c.Arguments == arguments && !c.taken.Swap(true) {
+		if c.Name != name || c.Arguments != arguments {
+			continue
+		}
+		wasTaken := c.taken.Swap(true) // an equal call can come at the same time
+		if !wasTaken {
 			return c
 		}
 	}
-	return &call{Call: adapter.Call{Name: name, Arguments: arguments}}
+	return &call{Call: adapter.Call{Name: name, Arguments: string(input)}}
 }
