@@ -10,8 +10,11 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/plan/internal/subagents"
 	"github.com/keywave-go/keywave/plan/plantest"
 )
+
+var anyCall = subagents.Among(plantest.Calls())
 
 func TestConflict(t *testing.T) {
 	for _, tt := range []struct {
@@ -38,7 +41,7 @@ func TestConflict(t *testing.T) {
 		assert.Equal(t, tt.want, plan.Conflict(tt.b, tt.a), "%v and %v", tt.b, tt.a)
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		a, b := plantest.Calls().Draw(t, "a"), plantest.Calls().Draw(t, "b")
+		a, b := anyCall.Draw(t, "a"), anyCall.Draw(t, "b")
 		assert.Equal(t, plantest.Conflict(a, b), plan.Conflict(a, b))
 		assert.Equal(t, plantest.Exclusive(a), a.Exclusive())
 	})

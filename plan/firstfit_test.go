@@ -15,7 +15,7 @@ import (
 // Long messages with repeated calls make first-fit use what it remembers of earlier searches.
 func TestP5LongMessagesHaveTheNaivePlan(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		kinds := rapid.SliceOfN(plantest.Calls(), 2, 8).Draw(t, "kinds")
+		kinds := rapid.SliceOfN(anyCall, 2, 8).Draw(t, "kinds")
 		calls := rapid.SliceOfN(rapid.SampledFrom(kinds), 30, 60).Draw(t, "calls")
 		require.Equal(t, plan.Waves(plantest.NewFirstFit(), calls...), plan.Waves(plan.NewFirstFit(), calls...))
 	})

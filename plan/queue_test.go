@@ -34,7 +34,7 @@ func TestQueueKeepsConflictingCallsInOrder(t *testing.T) {
 		added := 0
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
-				entries = append(entries, q.Add(plantest.Calls().Draw(t, "call"), added))
+				entries = append(entries, q.Add(anyCall.Draw(t, "call"), added))
 				added++
 			},
 			"remove": func(t *rapid.T) {

@@ -33,7 +33,7 @@ func forMessages(t *testing.T, check func(t require.TestingT, calls []plan.Call)
 		}
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		messages := rapid.SliceOfN(plantest.Messages(), 0, 5).Draw(t, "calls")
+		messages := rapid.SliceOfN(rapid.SliceOfN(anyCall, 1, 5), 0, 5).Draw(t, "calls")
 		check(t, slices.Concat(messages...))
 	})
 }

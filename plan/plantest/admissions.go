@@ -89,7 +89,7 @@ func (n *naive) Next() (int, bool) {
 }
 
 func (n *naive) Start(i int, c plan.Call) bool {
-	if !same(c, n.calls[i].Call) {
+	if !plannedAlike(c, n.calls[i].Call) {
 		n.calls[i].Call = c
 		if !n.stays {
 			n.classify(i)

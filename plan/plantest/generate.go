@@ -7,10 +7,14 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/plan/internal/subagents"
 )
 
 // Calls generates calls that often conflict, and keys that are easy to confuse: lib, lib/a and library. Some calls are
-// exclusive, among them those with an empty key. Some have MakesCalls, which must not change a plan.
+// exclusive, among them those with an empty key.
+//
+// None has MakesCalls, so a domain keeps apart all of them that conflict. [Test] and [Property]
+// also try calls that have it.
 func Calls() *rapid.Generator[plan.Call] {
 	claim := rapid.Custom(func(t *rapid.T) plan.Claim {
 		return plan.Claim{
@@ -25,12 +29,14 @@ func Calls() *rapid.Generator[plan.Call] {
 		return plan.Call{
 			ConcurrencySafe: rapid.IntRange(0, 15).Draw(t, "exclusive") != 8,
 			Claims:          rapid.SliceOfN(claim, 0, 4).Draw(t, "claims"),
-			MakesCalls:      rapid.IntRange(0, 7).Draw(t, "makes calls") == 7,
 		}
 	})
 }
 
-// Messages generates the calls of one message.
+// callsAndSubAgents is [Calls], except that some have MakesCalls.
+func callsAndSubAgents() *rapid.Generator[plan.Call] { return subagents.Among(Calls()) }
+
+// Messages generates the calls of one message, as [Calls] does.
 func Messages() *rapid.Generator[[]plan.Call] { return rapid.SliceOfN(Calls(), 1, 5) }
 
 // Conflict is [plan.Conflict] in the simplest way: it compares all claims of one call with all of the other.

@@ -57,7 +57,10 @@ func (h *history) pick(may func(i int) bool, do func(i int)) {
 	do(rapid.SampledFrom(calls).Draw(h.t, "call"))
 }
 
-func (h *history) submitAny() { h.submit(Messages().Draw(h.t, "message")) }
+func (h *history) submitAny() {
+	message := rapid.SliceOfN(callsAndSubAgents(), 1, 5).Draw(h.t, "message")
+	h.submit(message)
+}
 
 func (h *history) submit(calls []plan.Call) {
 	h.messages++
@@ -196,7 +199,11 @@ func (h *history) note(format string, args ...any) {
 // log shows the events if the test fails.
 func (h *history) log() { h.t.Logf("history:\n  %s", strings.Join(h.events, "\n  ")) }
 
-func same(a, b plan.Call) bool {
+// same reports whether two classifications are equal.
+func same(a, b plan.Call) bool { return plannedAlike(a, b) && a.MakesCalls == b.MakesCalls }
+
+// plannedAlike is same without MakesCalls, which an admission is free to ignore.
+func plannedAlike(a, b plan.Call) bool {
 	return a.ConcurrencySafe == b.ConcurrencySafe && slices.Equal(a.Claims, b.Claims)
 }
 

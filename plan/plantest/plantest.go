@@ -83,7 +83,7 @@ func Property(open func() plan.Admission, opts ...Option) func(*rapid.T) {
 				h.pick(h.mayStart, func(i int) {
 					c := h.calls[i].Call
 					if changing && rapid.IntRange(0, 3).Draw(t, "change") == 3 {
-						c = Calls().Draw(t, "classification")
+						c = callsAndSubAgents().Draw(t, "classification")
 					}
 					h.start(i, c)
 				})
@@ -101,7 +101,8 @@ func Property(open func() plan.Admission, opts ...Option) func(*rapid.T) {
 		if changing { // as when an earlier call has moved a link
 			actions["change"] = func(t *rapid.T) {
 				h.pick(h.waits, func(i int) {
-					if c := Calls().Draw(t, "classification"); !same(c, h.calls[i].Call) {
+					c := callsAndSubAgents().Draw(t, "classification")
+					if !plannedAlike(c, h.calls[i].Call) { // a lane reports nothing else out of turn
 						h.start(i, c)
 					}
 				})

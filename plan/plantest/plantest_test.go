@@ -116,6 +116,29 @@ func (a misreader) Submit(calls ...plan.Call) {
 
 func (a misreader) Start(i int, c plan.Call) bool { return a.Admission.Start(i, a.change(c)) }
 
+func TestTheGeneratorsMakeOnlyCallsThatHoldTheirClaims(t *testing.T) {
+	for seed := range 200 {
+		for _, c := range append(Messages().Example(seed), Calls().Example(seed)) {
+			assert.False(t, c.MakesCalls)
+		}
+	}
+}
+
+func TestAnAdmissionMayHoldBackACallThatHasBecomeASubAgent(t *testing.T) {
+	cautious := misreading(func(c plan.Call) plan.Call {
+		if c.MakesCalls {
+			return plan.Call{}
+		}
+		return c
+	})
+	rapid.Check(t, func(t *rapid.T) {
+		h := &history{t: t, tested: cautious()}
+		h.submit([]plan.Call{plan.Free(), plan.Free()})
+		h.start(1, plan.Call{ConcurrencySafe: true, MakesCalls: true})
+		assert.True(t, h.waits(1))
+	})
+}
+
 func TestAHistoryShowsWhichCallsMakeCalls(t *testing.T) {
 	agent := plan.Writes("a")
 	agent.MakesCalls = true

@@ -11,6 +11,7 @@ import (
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/plan/internal/subagents"
 	"github.com/keywave-go/keywave/plan/plantest"
 )
 
@@ -27,7 +28,7 @@ func seconds(t require.TestingT, admission func() plan.Admission, limit int, cal
 
 func TestA10KeyedTakesTheLongestChain(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		calls := rapid.SliceOfN(plantest.Calls(), 1, 12).Draw(t, "calls")
+		calls := rapid.SliceOfN(subagents.Among(plantest.Calls()), 1, 12).Draw(t, "calls")
 		last := rapid.SliceOfN(rapid.IntRange(1, 1000), len(calls), len(calls)).Draw(t, "seconds")
 		ends, chain := make([]int, len(calls)), 0
 		for i := range calls {
