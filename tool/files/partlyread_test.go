@@ -1,11 +1,16 @@
 package files
 
 import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"pgregory.net/rapid"
 
 	"github.com/keywave-go/keywave/tool"
 )
@@ -108,4 +113,87 @@ func TestAPageOfAnotherVersionDoesNotCountAfterAnEdit(t *testing.T) {
 	fill(t, w.dir, "a = other")
 	ok[writeValue](w, "edit", "path", "a", "old", "other", "new", "new", "version", versionOf([]byte("other")))
 	ok[writeValue](w, "write", "path", "a", "content", "x")
+}
+
+func TestARemovalIsOfferedOnlyForAFileThatIsTooLongForOneRead(t *testing.T) {
+	longest := strings.Repeat("x\n", maxText/2)
+	for text, isOffered := range map[string]bool{
+		threeLines: false, longest: false, longest + "x": true,
+		"\xff\xfe" + strings.Repeat("x\x00\n\x00", maxText/2): false, // UTF-16
+	} {
+		w := newWorld(t, "a = "+text)
+		w.protectNow()
+		w.do("read", "path", "a", "limit", 1)
+		refusal := w.fails("write", "path", "a", "content", "x")
+		assert.Equal(t, isOffered, strings.Contains(refusal, "remove"), refusal)
+		assert.Equal(t, isOffered, strings.Contains(refusal, "loses its permissions, encoding and line ends"))
+	}
+}
+
+func TestAnEditThatMovesNoLineCostsNoPage(t *testing.T) {
+	long := strings.Repeat("x", 50_000) // more than one buffer
+	w := newWorld(t, "a = one\n"+long+"\n"+strings.ToUpper(long))
+	w.protectNow()
+	w.do("read", "path", "a")
+	ok[writeValue](w, "edit", "path", "a", "old", "one", "new", "1")
+	assert.Contains(t, w.fails("write", "path", "a", "content", "x"), "from offset 2, column 4097;")
+	ok[writeValue](w, "edit", "path", "a", "old", long, "new", long[:maxLine-1])
+	assert.Contains(t, w.fails("write", "path", "a", "content", "x"), "from offset 2;")
+}
+
+var placeToReadOn = regexp.MustCompile(`^.*?offset (\d+)(?:, column (\d+))?`)
+
+// readOn reads from the place that a text names, and then follows the headers of the pages.
+func (w *world) readOn(path, text string) {
+	place := placeToReadOn.FindStringSubmatch(text)
+	if place == nil {
+		return
+	}
+	offset, _ := strconv.Atoi(place[1])
+	column, _ := strconv.Atoi(place[2])
+	w.readOn(path, ok[readValue](w, "read", "path", path, "offset", offset, "column", column).header())
+}
+
+func TestFollowingTheRefusalOnceIsEnough(t *testing.T) {
+	w := newWorld(t)
+	rapid.Check(t, func(t *rapid.T) {
+		w.t = t
+		number := 0
+		line := rapid.Custom(func(t *rapid.T) string {
+			number++
+			width := rapid.SampledFrom([]int{0, maxLine, 0, maxLine + maxRest}).Draw(t, "width")
+			return fmt.Sprintf("<%d>%s\n", number, strings.Repeat("é", width/2))
+		})
+		lines := rapid.SliceOfN(line, 2, 8).Draw(t, "lines")
+		fill(t, w.dir, "a = "+strings.Join(lines, ""))
+		w.protectNow()
+		w.do("read", "path", "a", "limit", len(lines)-1)
+		for _, edits := range rapid.SliceOfN(rapid.Bool(), 1, 5).Draw(t, "edits") {
+			if len(lines) == 0 {
+				break
+			}
+			from := rapid.IntRange(0, len(lines)-1).Draw(t, "from")
+			to := rapid.IntRange(from+1, len(lines)).Draw(t, "to")
+			if !edits {
+				ok[readValue](w, "read", "path", "a", "offset", from+1, "limit", to-from)
+				continue
+			}
+			added := rapid.SliceOfN(line, 0, 2).Draw(t, "added")
+			ok[writeValue](w, "edit", "path", "a", "old", strings.Join(lines[from:to], ""), "new", strings.Join(added, ""))
+			lines = slices.Replace(lines, from, to, added...)
+		}
+		w.readOn("a", w.do("write", "path", "a", "content", "x").Text())
+		ok[writeValue](w, "write", "path", "a", "content", "x")
+	})
+}
+
+func TestAnEditOfAnOlderFileDoesNotCoverAPersonsLaterChange(t *testing.T) {
+	w := newWorld(t, "a = "+threeLines)
+	ws := w.protectNow()
+	ok[writeValue](w, "edit", "path", "a", "old", "one", "new", "1")
+	ws.ProtectUnseen(time.Now().Add(-time.Hour)) // the edit has made it newer than the session
+	fill(t, w.dir, "a = by a person")
+	ok[writeValue](w, "edit", "path", "a", "old", "by", "new", "from")
+	assert.Contains(t, w.fails("write", "path", "a", "content", "x"), "you have not seen all of it")
+	assert.Equal(t, "from a person", w.text("a"))
 }

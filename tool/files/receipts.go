@@ -122,16 +122,17 @@ func (s *receipts) mayDestroy(key, version string, call origin) bool {
 	return r != nil && r.version == version && (r.own || r.isWholeFor(call))
 }
 
-// gapIn returns the first gap in a version of which only a part had arrived when a call was made.
-func (s *receipts) gapIn(key, version string, call origin) (gap textPosition, found bool) {
+// gapIn returns the first gap in a version of which only a part had arrived when a call was made,
+// and how many lines the file had at its last read.
+func (s *receipts) gapIn(key, version string, call origin) (gap textPosition, lines int, found bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.byKey[key]
 	if r == nil || r.version != version || r.isWholeFor(call) {
-		return textPosition{}, false
+		return textPosition{}, 0, false
 	}
 	hasArrived := func(part sentText) bool { return !part.read.unknownTo(call) }
-	return r.firstGapFor(call), r.shifted || slices.ContainsFunc(r.parts, hasArrived)
+	return r.firstGapFor(call), r.lines, r.shifted || slices.ContainsFunc(r.parts, hasArrived)
 }
 
 // add notes that some of the lines of a file were read.

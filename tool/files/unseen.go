@@ -99,24 +99,6 @@ func (w *workspace) mustBeSeen(ctx context.Context, call *tool.Invocation, p key
 	return w.mustHave(ctx, p.Rel, version) // an editor can have saved the file meanwhile
 }
 
-// mustNotBePartlyRead returns an error if a write may take a page for the whole file. The size of
-// the new text cannot tell, because the model may have added more than it has missed.
-func (w *workspace) mustNotBePartlyRead(write origin, p keys.Path, version, next string) error {
-	if w.protectedSince.Load() == nil || version == next {
-		return nil
-	}
-	gap, isPartlyRead := w.received.gapIn(p.Key, version, write)
-	if !isPartlyRead {
-		return nil
-	}
-	from := fmt.Sprintf("offset %d", gap.line)
-	if gap.column > 1 {
-		from += fmt.Sprintf(", column %d", gap.column)
-	}
-	return fmt.Errorf("you have read only a part of it as it is now, and a write would lose the rest: use edit, or "+
-		"first read on from %s; only if you mean to discard the rest, remove the file before you write", from)
-}
-
 // treeMustBeSeen is mustBeSeen for all files below a directory.
 func (w *workspace) treeMustBeSeen(ctx context.Context, call *tool.Invocation, dir string) error {
 	if w.protectedSince.Load() == nil {

@@ -71,7 +71,7 @@ func (w *workspace) mustApply(ctx context.Context, call *tool.Invocation, p keys
 	if err := w.mustBeSeen(ctx, call, p, next); err != nil {
 		return err
 	}
-	return w.mustNotBePartlyRead(originOf(ctx, call), p, d.known, next)
+	return w.mustNotBePartlyRead(ctx, originOf(ctx, call), p, d.known, next)
 }
 
 // A drafter is the arguments of write or edit.
