@@ -155,12 +155,14 @@ func (t *turn) run(first stepFunc) (answer string, err error) {
 }
 
 // cause returns why the turn was cancelled, given the error of its last step. That error counts
-// only if it adds the model's last failure to a deadline.
+// only if it adds the model's last failure to the deadline of the turn.
 func (t *turn) cause(stepErr error) error {
-	if withFailure, ok := errors.AsType[*deadline.Error](stepErr); ok {
+	cause := context.Cause(t.ctx)
+	withFailure, ok := errors.AsType[*deadline.Error](stepErr)
+	if ok && errors.Is(withFailure, cause) { // a model can also have a deadline of its own
 		return withFailure
 	}
-	return context.Cause(t.ctx)
+	return cause
 }
 
 // withdraw removes a message that was not delivered.

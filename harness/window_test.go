@@ -271,3 +271,24 @@ func TestADeadlineKeepsAFailureThatReadsLikeAnExcessLength(t *testing.T) {
 		assert.ErrorContains(t, err, "your quota")
 	})
 }
+
+func TestTheDeadlineOfOneModelDoesNotHideTheCauseOfTheTurn(t *testing.T) {
+	withFallback := func(ctx context.Context, _ harness.Request) (session.Message, error) {
+		first, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		<-ctx.Done()
+		busy := errors.New("429")
+		return session.Message{}, errors.Join(deadline.Cause(first, busy), deadline.Cause(ctx, busy))
+	}
+	for _, cause := range []error{context.Canceled, errStop} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithCancelCause(t.Context())
+			time.AfterFunc(time.Minute, func() { cancel(cause) })
+			agent, err := harness.New(ctx, session.OpenMemory(), harness.Config{Model: withFallback})
+			require.NoError(t, err)
+			_, err = agent.Ask(ctx, "Well?")
+			assert.ErrorIs(t, err, cause)
+			assert.NotErrorIs(t, err, context.DeadlineExceeded)
+		})
+	}
+}
