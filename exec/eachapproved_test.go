@@ -132,6 +132,14 @@ func TestE24ARefusalStopsOnlyItsCall(t *testing.T) {
 	assert.Same(t, errTest, q.errs[3], "its body has run")
 }
 
+func TestE24ARefusalNamesItsOwnCall(t *testing.T) {
+	q := &questioner{reply: func(context.Context, string) error { return errTest }}
+	require.NoError(t, q.each(t.Context(), independent(3, succeedsAtOnce)))
+	for i := range 3 {
+		assert.Equal(t, &exec.NotRunError{Call: i, Cause: errTest}, q.errs[i])
+	}
+}
+
 func TestE24ARejectionThatStopsTheTurnKeepsItsReason(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	q := &questioner{reply: func(context.Context, string) error {
