@@ -16,10 +16,16 @@ import (
 // requires a conflict: a tool that changes what approve allows, such as a switch to a read-only
 // mode, must run alone in its message.
 //
-// The calls are approved one at a time, in the order in which they may start. That is not always
-// the model's order, because a call can pass one that waits for an earlier call. While approve
-// waits for a person, the approved calls continue. All other calls of the message wait, even those
-// that need no question. To stop them after a rejection, cancel ctx in approve, before it returns.
+// The calls are approved one at a time, in the model's order. So approve can remember its decisions:
+// a reply such as "always allow" affects only later calls. While approve waits for a person, the
+// approved calls continue. All later calls wait, even those that need no question. To stop at a
+// rejection, remember it in approve, and refuse the later calls there. Cancelling ctx would also
+// interrupt the earlier ones.
+//
+// Approved calls overlap, but no call passes one that waits for a conflict. Slow edits of the files
+// a, a, b, b, c, c therefore take four rounds, where Each needs two. If you pass [Admit], you give
+// up the order of approvals: they then come in the order in which that admission starts the calls,
+// and waves act like [plan.NewKeyed]. The messages of sub-agents that overlap have no common order.
 //
 // approve is not called after a cancel. It should return [context.Cause] when its context is done.
 // If it does not, a [GracePeriod] ends the wait for it, and it can outlive EachApproved.
@@ -33,8 +39,8 @@ import (
 // [ErrChanged]. That happens if approve rewrites the call's path, or if somebody replaces its file
 // with a link while the question is open.
 //
-// The options are those of Each, with two differences. The default admission acts like
-// [plan.NewKeyed]. And an approved call takes its claims even if it must still wait for the [Limit].
+// The other options are those of Each, except that an approved call takes its claims even if it
+// must still wait for the [Limit].
 //
 // [The guide for hosts] has a whole example.
 //
@@ -51,7 +57,8 @@ func EachApproved[C, R any](
 	m := &hostMessage[C, R]{calls: calls, classify: classify, body: body, done: done}
 	m.approver = &approver[C]{ctx: ctx, approve: approve, last: make(chan struct{})}
 	close(m.approver.last) // the first call has nobody before it
-	return m.each(ctx, opts)
+	defaults := []Option{Admit(newInOrder)}
+	return m.each(ctx, append(defaults, opts...))
 }
 
 // An approver lets the calls of an EachApproved be approved one after another.

@@ -27,6 +27,7 @@ type deed struct {
 	ID, Tool, Path string
 	Thinks, Takes  time.Duration // the user, and the body
 	Rejected       bool
+	ForGood        bool   // the reply also holds for later calls: it is "always", or a stop
 	Inner          []deed // of a sub-agent, which keeps to the folder Path
 }
 
@@ -42,6 +43,7 @@ func drawDeeds(t *rapid.T, parent, folder string) []deed {
 		d.Tool = rapid.SampledFrom(tools).Draw(t, "tool")
 		d.Thinks, d.Takes = milliseconds.Draw(t, "thinks"), milliseconds.Draw(t, "takes")
 		d.Rejected = rapid.IntRange(0, 7).Draw(t, "rejected") == 7
+		d.ForGood = rapid.IntRange(0, 3).Draw(t, "for good") == 3
 		d.Path = folder
 		if parent == "" {
 			d.Path = rapid.SampledFrom([]string{"a", "b"}).Draw(t, "folder")
@@ -73,6 +75,7 @@ func (d deed) claims() plan.Call {
 type office struct {
 	t        assert.TestingT
 	dispatch func(ctx context.Context, o *office, deeds []deed) error
+	quota    int // of edits in a message; 0: the policy has no memory
 
 	mu       sync.Mutex
 	readOnly bool
@@ -108,6 +111,32 @@ func (o *office) approve(ctx context.Context, d deed) error {
 	return sleep(ctx, d.Thinks)
 }
 
+// policy returns the policy for one message.
+func (o *office) policy() func(context.Context, deed) error {
+	if o.quota == 0 {
+		return o.approve
+	}
+	always, stopped, edits := false, false, 0
+	return func(ctx context.Context, d deed) error {
+		d.Rejected = d.Rejected && !always
+		err := o.approve(ctx, d)
+		switch {
+		case stopped:
+			return errors.New("stopped")
+		case d.ForGood:
+			always, stopped = !d.Rejected, d.Rejected
+		}
+		if err != nil || d.Tool != "edit" {
+			return err
+		}
+		edits++
+		if edits > o.quota {
+			return errors.New("too many edits")
+		}
+		return nil
+	}
+}
+
 func (o *office) run(ctx context.Context, d deed) (string, error) {
 	time.Sleep(d.Takes)
 	if d.Tool == "agent" {
@@ -137,8 +166,9 @@ func (o *office) answer(d deed, text string, err error) {
 }
 
 func serialLoop(ctx context.Context, o *office, deeds []deed) error {
+	policy := o.policy()
 	for _, d := range deeds {
-		text, err := "", o.approve(ctx, d)
+		text, err := "", policy(ctx, d)
 		if err == nil {
 			text, err = o.run(ctx, d)
 		}
@@ -150,10 +180,11 @@ func serialLoop(ctx context.Context, o *office, deeds []deed) error {
 func approvingInTheLane(opts ...exec.Option) func(context.Context, *office, []deed) error {
 	return func(ctx context.Context, o *office, deeds []deed) error {
 		var asking atomic.Int32
+		policy := o.policy()
 		approve := func(ctx context.Context, d deed) error {
 			assert.EqualValues(o.t, 1, asking.Add(1), "two questions overlap")
 			defer asking.Add(-1)
-			return o.approve(ctx, d)
+			return policy(ctx, d)
 		}
 		answered := 0
 		answer := func(d deed, text string, err error) {
@@ -182,17 +213,25 @@ func approvingBeforeEach(ctx context.Context, o *office, deeds []deed) error {
 }
 
 func TestE24EachApprovedDecidesAsASerialLoop(t *testing.T) {
-	for name, admission := range ordered {
+	admissions := maps.Clone(ordered)
+	admissions["the default, with a memory"] = nil
+	for name, admission := range admissions {
 		t.Run(name, rapid.MakeCheck(func(t *rapid.T) {
 			deeds := drawDeeds(t, "", "")
 			limit, inDomain := rapid.IntRange(1, 4).Draw(t, "limit"), rapid.Bool().Draw(t, "domain")
 			cancelAt := 5*milliseconds.Draw(t, "cancel at") + time.Microsecond // between two events
 			rapid.SyncTest(t, func(t *rapid.T) {
-				opts := []exec.Option{exec.Admit(admission), exec.Limit(limit)}
+				opts, quota := []exec.Option{exec.Limit(limit)}, 0
+				if admission == nil {
+					quota = rapid.IntRange(2, 5).Draw(t, "quota")
+				} else {
+					opts = append(opts, exec.Admit(admission))
+				}
 				if inDomain {
 					opts = append(opts, exec.In(exec.NewDomain()))
 				}
 				want, got := newOffice(t, serialLoop), newOffice(t, approvingInTheLane(opts...))
+				want.quota, got.quota = quota, quota
 				require.NoError(t, want.dispatch(context.Background(), want, deeds))
 				require.NoError(t, got.dispatch(context.Background(), got, deeds))
 				require.Equal(t, want.results, got.results)
@@ -201,6 +240,7 @@ func TestE24EachApprovedDecidesAsASerialLoop(t *testing.T) {
 
 				// What happens before a cancel is a part of the serial run, and nobody is asked after it.
 				cancelled := newOffice(t, got.dispatch)
+				cancelled.quota = quota
 				ctx, cancel := context.WithCancel(context.Background())
 				var canceller sync.WaitGroup
 				var askedBefore map[string]string
@@ -243,4 +283,26 @@ func TestE24ApprovalsBeforeEachDifferFromASerialLoop(t *testing.T) {
 	}
 	assert.Greater(t, otherPreviews, 20)
 	assert.Greater(t, otherFiles, 5)
+}
+
+// This is the control for the memory of the policy.
+func TestE24AnotherAdmissionGivesUpTheOrderOfApprovals(t *testing.T) {
+	messages := rapid.Custom(func(t *rapid.T) []deed { return drawDeeds(t, "", "") })
+	differences := func(opts ...exec.Option) (n int) {
+		for seed := range 200 {
+			deeds := messages.Example(seed)
+			synctest.Test(t, func(t *testing.T) {
+				want, got := newOffice(t, serialLoop), newOffice(t, approvingInTheLane(opts...))
+				want.quota, got.quota = 2, 2
+				require.NoError(t, want.dispatch(t.Context(), want, deeds))
+				require.NoError(t, got.dispatch(t.Context(), got, deeds))
+				if !maps.Equal(want.results, got.results) {
+					n++
+				}
+			})
+		}
+		return n
+	}
+	assert.Zero(t, differences())
+	assert.Greater(t, differences(exec.Admit(plan.NewKeyed)), 5)
 }

@@ -74,6 +74,7 @@ func TestE24QuestionsComeOneAtATimeWhenTheirCallsMayStart(t *testing.T) {
 		option exec.Option
 		want   []string
 	}{
+		"the default":  {exec.Limit(exec.DefaultLimit), []string{"0s a", "1m1s b", "1m2s c", "1m3s d"}},
 		"waves":        {exec.Admit(plan.NewWaves), overlapping},
 		"keyed":        {exec.Admit(plan.NewKeyed), overlapping},
 		"a limit of 1": {exec.Limit(1), []string{"0s a", "1m1s b", "1m2s c", "1m3s d"}},
@@ -97,6 +98,47 @@ func TestE24IndependentCallsAreApprovedInTheModelsOrder(t *testing.T) {
 		require.NoError(t, q.each(t.Context(), independent(500, succeedsAtOnce)))
 		assert.Equal(t, want, q.asked)
 	})
+}
+
+func TestE24ApprovedCallsOverlapButPassNoWaitingCall(t *testing.T) {
+	for files, rounds := range map[string]time.Duration{"abcde": 1, "abcabc": 2, "aabbcc": 4} {
+		synctest.Test(t, func(t *testing.T) {
+			var message []work
+			for _, file := range files {
+				message = append(message, writer("edit", string(file), takes(time.Minute)))
+			}
+			start := time.Now()
+			require.NoError(t, repliesAtOnce().each(t.Context(), message))
+			assert.Equal(t, rounds*time.Minute, time.Since(start), files)
+		})
+	}
+}
+
+// This is the guide's advice. Its control stops with a cancel.
+func TestE24RefusingTheLaterCallsInterruptsNoEarlierOne(t *testing.T) {
+	edit := func(name, file string) work { return writer(name, file, takes(time.Minute)) }
+	message := []work{edit("", "a"), edit("", "a"), edit("rejected", "b"), edit("", "c")}
+	for cancels, second := range map[bool]error{false: nil, true: context.Canceled} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			var rejection error
+			q := &questioner{reply: func(_ context.Context, tool string) error {
+				time.Sleep(time.Second)
+				if tool == "rejected" {
+					rejection = errTest
+				}
+				if rejection != nil && cancels {
+					cancel()
+				}
+				return rejection
+			}}
+			_ = q.each(ctx, message)
+			assert.Equal(t, []error{nil, second}, q.errs[:2])
+			assert.Same(t, errTest, causeOf(t, q.errs[2]))
+			assert.Error(t, causeOf(t, q.errs[3]))
+		})
+	}
 }
 
 func TestE24AQuestionDelaysNoOtherConversation(t *testing.T) {

@@ -46,8 +46,8 @@ func Limit(n int) Option {
 	}
 }
 
-// Admit sets the [plan.Admission], which decides which call may start next. The default is [plan.NewWaves]. The function is
-// called once for each lane.
+// Admit sets the [plan.Admission], which decides which call may start next. The default is
+// [plan.NewWaves], except in [EachApproved]. The function is called once for each lane.
 func Admit(admission func() plan.Admission) Option {
 	return func(o *options) error {
 		if admission == nil {

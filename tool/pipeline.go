@@ -197,9 +197,15 @@ type Question struct {
 // An approval is never a result, nor the reverse. Either mistake is an error that leaves the question
 // open. If Approve makes it, the question is postponed, and the error also wraps [ErrPending].
 type Answer struct {
-	Allow   bool
-	Session bool   // also allows later calls of the tool with the same scope
-	Text    string // for the model, if the call is rejected
+	Allow bool
+
+	// Session also allows the other calls of the tool with the same scope, for the rest of the
+	// session. That includes earlier calls of the message that nobody has been asked about yet,
+	// because by default a question can pass that of a call which waits for a conflict. [AskFirst]
+	// and [Pipeline.SkipDependents] ask in the model's order. [AskInOrder] does not.
+	Session bool
+
+	Text string // for the model, if the call is rejected
 
 	// Result answers a question that is External. It counts as one that the tool has returned: a Code
 	// only makes it an error, and review and budget see it. If it has a Value and no Content, the
