@@ -107,8 +107,13 @@ func (p *project) delegate(name, folder string, script ...session.Message) tool.
 
 // lead runs the main agent, and returns the results of its calls.
 func (p *project) lead(script ...session.Message) []string {
+	return p.leadIn(session.OpenMemory(), script...)
+}
+
+// leadIn is lead with a new agent for a given log.
+func (p *project) leadIn(log *session.Log, script ...session.Message) []string {
 	p.scripts["lead"] = script
-	agent, err := p.newAgent(p.t.Context(), session.OpenMemory(), exec.NewDomain())
+	agent, err := p.newAgent(p.t.Context(), log, exec.NewDomain())
 	require.NoError(p.t, err)
 	_, err = agent.Ask(p.t.Context(), "lead")
 	require.NoError(p.t, err)
@@ -311,5 +316,48 @@ func TestAFailedReviewSkipsNoLaterEdit(t *testing.T) {
 		results := p.lead(message(p.delegate("review", "a", session.Message{}), write("a/x", "new")))
 		assert.Contains(t, results[0], "without an answer")
 		assert.Equal(t, "new", p.file("a/x"))
+	})
+}
+
+func TestAWorkersEditIsProtectedAfterARestart(t *testing.T) {
+	inProject(t, func(t *testing.T, p *project) {
+		log := session.OpenMemory()
+		edit := call("edit", "path", "a/x", "old", "old", "new", "edited")
+		p.leadIn(log, message(read("a/x")), message(p.delegate("work", "a", message(edit))))
+		p.leadIn(log, message(write("a/x", "old and more"))) // p.started is after the edit
+		assert.Equal(t, "edited", p.file("a/x"))
+		p.leadIn(log, message(read("a/x")), message(write("a/x", "edited and more")))
+		assert.Equal(t, "edited and more", p.file("a/x"))
+	})
+}
+
+func TestAlwaysHoldsForTheAgentThatAsked(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var asked []string
+		p := newProject(t, func(_ context.Context, q tool.Question) (tool.Answer, error) {
+			asked = append(asked, q.Call.Call.Arguments)
+			return tool.Answer{Allow: true, Session: true}, nil
+		})
+		remove := func(path string) session.Message { return message(call("remove", "path", path)) }
+		log := session.OpenMemory()
+		p.leadIn(log, remove("first"), message(p.delegate("work", "a", remove("a/first"), remove("a/second"))))
+		p.leadIn(log, remove("second"))
+		p.lead(remove("other"))
+		assert.Equal(t, []string{`{"path":"first"}`, `{"path":"a/first"}`, `{"path":"other"}`}, asked)
+	})
+}
+
+func TestACancelEndsTheWaitForAnotherAgentsQuestion(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		approve := oneAtATime(func(ctx context.Context, _ tool.Question) (tool.Answer, error) {
+			<-ctx.Done()
+			return tool.Answer{}, nil
+		})
+		go approve(t.Context(), tool.Question{})
+		synctest.Wait()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		_, err := approve(ctx, tool.Question{})
+		assert.ErrorIs(t, err, context.DeadlineExceeded)
 	})
 }
