@@ -243,6 +243,7 @@ func (a *Agent) Cancel(cause error) {
 	a.mu.Lock()
 	wasPaused := false
 	if a.turn != nil {
+		a.turn.stopped = true
 		a.turn.cancel(cause)
 	} else {
 		wasPaused = a.cancelPaused(cmp.Or(cause, context.Canceled).Error())

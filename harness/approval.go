@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
@@ -17,10 +18,36 @@ var errPaused = fmt.Errorf("the turn is paused: %w", tool.ErrPending)
 // If the question is not open, for example because it has been answered, nothing happens and the
 // error wraps [tool.ErrNoQuestion]. If a turn runs, Answer first waits until it pauses or ends.
 //
-// ctx must have the tenant that has asked, even if someone else answers. In another tenant, Answer
-// fails and the question stays open. Cancelling ctx cancels the turn and closes its other questions,
-// so use [context.WithoutCancel] if a client can hang up.
+// ctx must stand for the user whose turn this is, even if someone else answers, because the policy
+// judges all waiting calls again with it. Under a manager's login, a policy that trusts managers would
+// run them unasked. In another tenant, Answer fails and the question stays open.
+//
+// Once the answer is taken, cancelling ctx cancels the turn and closes its other questions, so use
+// [context.WithoutCancel] if a client can hang up. Before that, it leaves all questions open.
+//
+// Answer waits for the call that it allows. To let several calls overlap, use [Agent.AnswerAll].
 func (a *Agent) Answer(ctx context.Context, questionID string, answer tool.Answer) (string, error) {
+	return a.AnswerAll(ctx, map[string]tool.Answer{questionID: answer})
+}
+
+// AnswerAll is [Agent.Answer] for several questions, by their IDs. Their calls overlap where their
+// claims allow it, and the other questions stay open. Approvals, refusals and the results of external
+// calls can be mixed, and a refusal counts even beside "always". As for Answer, ctx must stand for
+// the user whose turn this is.
+//
+// It takes all answers or none. If the map is empty, or one of the questions is not open, the error
+// wraps [tool.ErrNoQuestion]. An answer of the wrong kind is an error too.
+//
+// With [tool.Pipeline.SkipDependents], only one approval is open at a time, so approved calls
+// cannot overlap.
+//
+// A cancel or a deadline loses neither an external result nor the reason for a refusal. But both can
+// be lost if the process dies while [Config.Limit] holds back their call. The model then reads that
+// the call was interrupted, or did not run.
+func (a *Agent) AnswerAll(ctx context.Context, answers map[string]tool.Answer) (string, error) {
+	if len(answers) == 0 {
+		return "", fmt.Errorf("no answer was given: %w", tool.ErrNoQuestion)
+	}
 	if a.stepOf(ctx) != nil {
 		return "", errOwnCall
 	}
@@ -30,38 +57,41 @@ func (a *Agent) Answer(ctx context.Context, questionID string, answer tool.Answe
 	defer a.turns.Release(1)
 	t := a.newTurn(ctx)
 	defer t.leave()
-	s, question, err := t.pausedStep(questionID)
+	s, open, err := t.pausedStep(answers)
 	if err != nil {
 		return "", err
 	}
-	return t.run(func() (session.Message, []tool.Result, error) { return s.resume(question, answer) })
+	return t.run(func() (session.Message, []tool.Result, error) { return s.resume(open, answers) })
 }
 
-// pausedStep returns an open question and its step, and makes t the current turn.
-func (t *turn) pausedStep(questionID string) (*step, session.Question, error) {
+// pausedStep returns the step that waits for the answers, with all its open questions, and makes t
+// the current turn.
+func (t *turn) pausedStep(answers map[string]tool.Answer) (*step, []session.Question, error) {
 	t.mu.Lock() // so that Cancel finds either the open question or the turn
 	defer t.mu.Unlock()
 	at := ""
-	var question session.Question
+	var open []session.Question
 	t.log.View(func(v *session.View) {
-		for _, q := range v.Questions() {
-			if q.ID == questionID {
-				at, question = lastStep(v).At, q
-			}
+		open = v.Questions()
+		if len(open) > 0 {
+			at = lastStep(v).At
 		}
 	})
-	if at == "" {
-		return nil, question, fmt.Errorf("answer %.100q: %w", questionID, tool.ErrNoQuestion)
+	for id := range answers {
+		isOpen := slices.ContainsFunc(open, func(q session.Question) bool { return q.ID == id })
+		if !isOpen {
+			return nil, nil, fmt.Errorf("answer %.100q: %w", id, tool.ErrNoQuestion)
+		}
 	}
 	t.turn = t
-	return t.newStep(at), question, nil
+	return t.newStep(at), open, nil
 }
 
 // resume goes on with the postponed calls of a step, and returns the results of all its calls.
-func (s *step) resume(question session.Question, answer tool.Answer) (session.Message, []tool.Result, error) {
+func (s *step) resume(open []session.Question, answers map[string]tool.Answer) (session.Message, []tool.Result, error) {
 	resumption := tool.Resumption{
-		Answers: map[string]tool.Answer{question.ID: answer},
-		Take:    func(context.Context, []tool.Result) error { return s.takeAnswer(question, answer) },
+		Answers: answers,
+		Take:    func(context.Context, []tool.Result) error { return s.takeAnswers(open, answers) },
 	}
 	var message session.Message
 	s.log.View(func(v *session.View) {
@@ -88,15 +118,25 @@ func (s *step) take() error {
 	return s.log.Sync()
 }
 
-// takeAnswer is take for an answer. It logs a refusal at once: the pipeline reports only answers
+// takeAnswers is take for answers. It logs refusals at once: the pipeline reports only answers
 // that it uses, and the model must read the reason even if the call now fails for another cause.
-func (s *step) takeAnswer(question session.Question, answer tool.Answer) error {
-	err := s.take()
-	if err != nil || answer.Allow || answer.Result != nil {
+func (s *step) takeAnswers(open []session.Question, answers map[string]tool.Answer) error {
+	s.watchForCancel() // any earlier, a cancel would close the questions and lose their answers
+	if err := s.take(); err != nil {
 		return err
 	}
-	_, err = s.log.Append(session.Event{Type: session.Answered, At: question.At, Text: answer.Text})
-	return err
+	for _, q := range open {
+		answer, isAnswered := answers[q.ID]
+		isRefused := isAnswered && !answer.Allow && answer.Result == nil
+		if !isRefused {
+			continue
+		}
+		_, err := s.log.Append(session.Event{Type: session.Answered, At: q.At, Text: answer.Text})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // refusalIsLogged reports whether the log says that a person has refused the call at a place.
@@ -109,17 +149,18 @@ func (s *step) refusalIsLogged(at string) (logged bool) {
 }
 
 // pause leaves the turn open for an answer, unless it is cancelled. It reports whether it did.
-func (t *turn) pause(stopWatching func() bool) (bool, error) {
+func (t *turn) pause() (bool, error) {
 	t.mu.Lock() // so that Cancel finds either the turn or its open questions
 	defer t.mu.Unlock()
-	inTime := stopWatching()
+	if t.paused() && !t.stopped { // the answers were not taken, so they can come again
+		t.turn = nil
+		return true, nil
+	}
+	inTime := t.stopWatching()
 	if !inTime || t.ctx.Err() != nil {
 		return false, nil
 	}
 	t.turn = nil
-	if t.paused() { // the answer was not taken
-		return true, nil
-	}
 	e := session.Event{Type: session.Paused}
 	t.log.View(func(v *session.View) { e.At = lastStep(v).At })
 	_, err := t.log.Append(e)

@@ -39,9 +39,10 @@
 //	New, Continue    change nothing; Continue returns ErrPending
 //	Steer            returns ErrNoTurn
 //
-// Questions do not expire, and can be answered in any order. A call of an external tool
-// ([tool.Spec.External]) is also a question, whose answer is the call's result. If the turn ends
-// after such a call was handed out and before its result has arrived, the call is INTERRUPTED.
+// Questions do not expire, and can be answered in any order, or together with [Agent.AnswerAll].
+// A call of an external tool ([tool.Spec.External]) is also a question, whose answer is the call's
+// result. If the turn ends after such a call was handed out and before its result has arrived, the
+// call is INTERRUPTED.
 //
 // Only a paused turn survives the end of its process. If the process exits before the turn has
 // paused, or while it is acting on an answer, the turn ends as it does after any crash. Its other

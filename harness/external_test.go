@@ -363,8 +363,17 @@ func TestT17RandomMessagesGiveTheSerialResults(t *testing.T) {
 				for errors.Is(err, tool.ErrPending) {
 					open := v.questions()
 					slices.SortFunc(open, func(a, b string) int { return v.asked[a].Call.Index - v.asked[b].Call.Index })
-					q := v.asked[open[rapid.IntRange(0, len(open)-1).Draw(t, "question")]]
-					err = v.answer(north, q.ID, answer(v.shop, q))
+					group := rapid.SliceOfNDistinct(rapid.IntRange(0, len(open)-1), 1, len(open), rapid.ID).Draw(t, "questions")
+					if v.blocks() || len(group) == 1 {
+						q := v.asked[open[group[0]]]
+						err = v.answer(north, q.ID, answer(v.shop, q))
+						continue
+					}
+					together := answers{}
+					for _, i := range group {
+						together[open[i]] = answer(v.shop, v.asked[open[i]])
+					}
+					err = v.answerAll(north, together)
 				}
 				require.NoError(t, err, with.Way)
 				same := strings.NewReplacer()

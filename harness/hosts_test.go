@@ -26,6 +26,7 @@ import (
 type host interface {
 	run(ctx context.Context, calls []tool.Call) error
 	answer(ctx context.Context, question string, a tool.Answer) error
+	answerAll(ctx context.Context, answers map[string]tool.Answer) error
 	questions() []string
 	end() []tool.Result // closes the open questions, and returns what the model gets
 }
@@ -73,8 +74,12 @@ func (c *resumed) run(ctx context.Context, calls []tool.Call) (err error) {
 }
 
 func (c *resumed) answer(ctx context.Context, question string, a tool.Answer) error {
+	return c.answerAll(ctx, map[string]tool.Answer{question: a})
+}
+
+func (c *resumed) answerAll(ctx context.Context, answers map[string]tool.Answer) error {
 	results, err := c.pipeline.Resume(ctx, c.tools, tool.Resumption{
-		Calls: c.Calls, Results: c.Results, Answers: map[string]tool.Answer{question: a},
+		Calls: c.Calls, Results: c.Results, Answers: answers,
 		Take: func(_ context.Context, interrupted []tool.Result) error {
 			c.Results = interrupted
 			return nil
@@ -132,6 +137,11 @@ func (c *logged) answer(ctx context.Context, question string, a tool.Answer) err
 	return err
 }
 
+func (c *logged) answerAll(ctx context.Context, answers map[string]tool.Answer) error {
+	_, err := c.agent(ctx).AnswerAll(ctx, answers)
+	return err
+}
+
 func (c *logged) questions() (ids []string) {
 	c.log.View(func(v *session.View) {
 		for _, q := range v.Questions() {
@@ -160,6 +170,11 @@ func (c served) run(ctx context.Context, calls []tool.Call) error {
 
 func (c served) answer(ctx context.Context, question string, a tool.Answer) error {
 	_, err := c.Answer(ctx, "chat", question, a)
+	return err
+}
+
+func (c served) answerAll(ctx context.Context, answers map[string]tool.Answer) error {
+	_, err := c.AnswerAll(ctx, "chat", answers)
 	return err
 }
 

@@ -70,8 +70,12 @@ type turn struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 
-	once sync.Once // for recordCancel
-	step *step     // whose calls run; guarded by the lock of the agent
+	once         sync.Once   // for recordCancel
+	stopWatching func() bool // undoes watchForCancel; false: the cancel has come first
+
+	// The lock of the agent guards these.
+	step    *step // whose calls run
+	stopped bool  // by [Agent.Cancel], which also ends a turn that is still paused
 
 	answer string // the last text of the model
 	last   count  // of the last request, unless the conversation was shortened since
@@ -111,18 +115,23 @@ func (a *Agent) run(ctx context.Context, message uint64) (answer string, err err
 	}
 	t := a.newTurn(ctx)
 	defer t.leave()
+	t.watchForCancel()
 	return t.run(func() (session.Message, []tool.Result, error) { return t.nextStep(message) })
 }
 
 // newTurn returns the turn that is open in the log, or else the next one. It needs a leave.
 func (a *Agent) newTurn(ctx context.Context) *turn {
-	t := &turn{Agent: a}
+	t := &turn{Agent: a, stopWatching: func() bool { return true }}
 	a.log.View(func(v *session.View) { t.at, _, _ = strings.Cut(v.NextStep(), ".") })
 	t.ctx, t.cancel = context.WithCancelCause(ctx)
 	return t
 }
 
+// watchForCancel lets a cancel of the turn reach the log as soon as it comes.
+func (t *turn) watchForCancel() { t.stopWatching = context.AfterFunc(t.ctx, t.recordCancel) }
+
 func (t *turn) leave() {
+	t.stopWatching() // the cancel below only releases the context
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.turn = nil
@@ -134,11 +143,9 @@ type stepFunc func() (session.Message, []tool.Result, error)
 
 // run runs first and the steps after it, until the turn ends or pauses.
 func (t *turn) run(first stepFunc) (answer string, err error) {
-	stopWatching := context.AfterFunc(t.ctx, t.recordCancel)
-	defer stopWatching()
 	reason, err := t.steps(first)
 	if err == errPaused || t.paused() {
-		paused, logErr := t.pause(stopWatching)
+		paused, logErr := t.pause()
 		if paused {
 			return t.answer, cmp.Or(logErr, t.log.Sync(), t.wrongAnswer, err)
 		}

@@ -60,10 +60,11 @@ type Resumption struct {
 // the policy of its call fails, and if its tool is missing. A call with an answer ends then, and
 // the model reads why. An error of Observe ends all calls of the message.
 //
-// The calls are classified again, and the policy decides again first: it can still deny a call that
-// a person has allowed. An approval counts only for the tool, the arguments and the scope of its
-// question. If these have changed, Approve gets a new question; another spelling of the same JSON
-// is no change. A rejection always counts, and so does the result of an external call.
+// All pending calls are classified again, and the policy decides again first. It can still deny a
+// call that a person has allowed, or allow one whose question is open. So ctx must stand for the user
+// whose message this is, whoever has answered. An approval counts only for the tool, the arguments
+// and the scope of its question. If these have changed, Approve gets a new question; another spelling
+// of the same JSON is no change. A rejection always counts, and so does the result of an external call.
 //
 // Calls that had finished keep their results, so Review and Budget have seen them before the
 // pending ones. [Spec.Timeout] counts from Resume. Other sessions may have changed anything meanwhile.
@@ -174,7 +175,7 @@ func (r *Resumption) read(lane origin) (asked []askedQuestion, precedents []prec
 		}
 		fitted, err := asked[i].fit(answer, r.Calls[i].Name)
 		if err != nil {
-			return nil, nil, err
+			return nil, nil, fmt.Errorf("answer %.100q: %w", id, err)
 		}
 		asked[i].Answer = &fitted
 	}

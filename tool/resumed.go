@@ -52,6 +52,16 @@ func (j *job) survivesCancel() bool {
 	return slices.ContainsFunc(j.message.jobs[:j.index+1], (*job).keepsQuestionOpen)
 }
 
+// endsAsRejected reports whether a call gets its rejection as its result, although the lane has
+// stopped it with err before it could find that answer. The reason would otherwise be lost.
+func (j *job) endsAsRejected(err error) bool {
+	wasStopped := !errors.Is(err, exec.ErrRefused)
+	// With SkipDependents, a rejection decides over later calls. If those stay pending, this one does
+	// too, and the next resumption finds its answer.
+	staysPending := j.lane.pipeline.SkipDependents && j.survivesCancel()
+	return j.approval.asked().rejected() && wasStopped && !staysPending
+}
+
 // survivesTimeout reports whether a call stays pending, although its [Spec.Timeout] has passed
 // during the answer to another question, for example in a look-up that hangs.
 func (j *job) survivesTimeout(notRun *exec.NotRunError) bool {

@@ -74,6 +74,8 @@ func (j *job) failure(err error) Result {
 	// A call that cannot run is exclusive, and the lane can refuse it for that.
 	cannotRun := j.call.invalid() || j.call.lookupErr != nil
 	switch {
+	case j.endsAsRejected(err):
+		return j.approval.asked().rejection(j.name)
 	case j.decision.refusal.Load() != nil:
 		return *j.decision.refusal.Load()
 	case errors.As(err, &panicked) && panicked.In == "Approve":

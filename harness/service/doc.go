@@ -15,8 +15,9 @@
 // still has none has not run. harness/SERVICES.md lists what your loop must do, and
 // harness/examples/shop/ownloop is an example.
 //
-// Several questions can be open at once. They do not expire, and can be answered in any order. The
-// call of an external tool ([tool.Spec.External]) is a question whose answer is its result.
+// Several questions can be open at once. They do not expire, and can be answered in any order, or
+// together with [Service.AnswerAll]. The call of an external tool ([tool.Spec.External]) is a question
+// whose answer is its result.
 //
 // Nothing lists the questions of all conversations. For an operator's inbox, give the pipeline an
 // Approve that adds a row to a table of yours and returns [tool.ErrPending]. It is called once for

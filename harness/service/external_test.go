@@ -171,3 +171,36 @@ func TestAResultThatCannotBeKeptAfterACrashIsAnError(t *testing.T) {
 		assert.Equal(t, []string{"printed", "INTERRUPTED"}, outcomes(m))
 	})
 }
+
+func TestSeveralAnswersOutliveACrash(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		q := s.pause("refund 1, print 2, refund 3, print 4, print 5")
+		jammed := tool.Answer{Result: new(tool.Text("jammed"))}
+		answers := map[string]tool.Answer{q[0]: yes, q[1]: printed, q[2]: {Text: "too much"}, q[3]: jammed}
+		_, err := s.diesAfter(1).AnswerAll(t.Context(), "chat", answers)
+		require.Error(t, err)
+		m, err := s.process().Last(t.Context(), "chat")
+		require.NoError(t, err)
+		assert.Equal(t, []string{"NOT_RUN", "printed", "APPROVAL_REJECTED", "jammed", "INTERRUPTED"}, outcomes(m))
+		assert.Contains(t, m.Results[2].Text(), "too much")
+	})
+}
+
+func TestSeveralAnswersAfterACrashAreKeptTogetherOrNotAtAll(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		q, svc := s.pause("print 1, print 2, refund 3, refund 4"), s.process()
+		_, err := s.diesAfter(2).Answer(t.Context(), "chat", q[3], yes)
+		require.Error(t, err)
+		jammed := tool.Answer{Result: new(tool.Text("jammed"))}
+		for _, bad := range []map[string]tool.Answer{
+			nil, {q[0]: jammed, q[1]: yes}, {q[0]: jammed, q[2]: jammed}, {q[0]: jammed, "other": jammed},
+		} {
+			_, err := svc.AnswerAll(t.Context(), "chat", bad)
+			assert.Error(t, err)
+		}
+		jammed.Allow = true // it means nothing beside a result
+		m, err := svc.AnswerAll(t.Context(), "chat", map[string]tool.Answer{q[0]: printed, q[1]: jammed, q[2]: yes})
+		require.NoError(t, err)
+		assert.Equal(t, []string{"printed", "jammed", "NOT_RUN", "INTERRUPTED"}, outcomes(m))
+	})
+}

@@ -123,19 +123,20 @@ func (s *state) begin(calls []tool.Call) {
 }
 
 // resume takes the pending calls. Of the results for [tool.Resumption.Take] it needs only the
-// rejections, because each start is recorded. external is the result that the answer to the
-// question has brought, or nil. It is stored at once, so that no crash loses it.
-func (s *state) resume(interrupted []tool.Result, question string, external *tool.Result) {
+// rejections, because each start is recorded. external has the results that the answers have
+// brought, by question. They are stored at once, so that no crash loses them.
+func (s *state) resume(interrupted []tool.Result, external map[string]tool.Result) {
 	for _, i := range s.unfinished() {
 		e := &s.Entries[i]
 		if isOut(e.Result) {
 			e.HandedOut = e.Result.Pending.Question
 		}
+		result, hasCome := external[e.HandedOut]
 		switch {
 		case interrupted[i].Code == tool.ApprovalRejected:
 			e.Result, e.Final = interrupted[i], true
-		case external != nil && isOut(e.Result) && e.HandedOut == question:
-			e.Result = *external
+		case hasCome:
+			e.Result = result
 		case isOut(e.Result):
 			e.Result = tool.Result{Code: tool.Interrupted}
 		default:

@@ -33,19 +33,23 @@ func sessionsIn(dir string) leadFunc {
 	}
 }
 
+const maxBody = 64 << 10 // bytes of a request
+
 func (s *service) routes() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", showUsage)
 	mux.Handle("POST /{tenant}/{session}", login.FromPath(s.ask))
 	mux.Handle("POST /{tenant}/{session}/stop", login.FromPath(s.serveStop))
+	mux.Handle("POST /{tenant}/{session}/answers", login.FromPath(s.answerAll))
 	mux.Handle("POST /{tenant}/{session}/{question}", login.FromPath(s.answer))
 	mux.Handle("GET /{tenant}/{session}", login.FromPath(s.listQuestions))
-	return http.NewCrossOriginProtection().Handler(http.MaxBytesHandler(mux, 64<<10))
+	return http.NewCrossOriginProtection().Handler(http.MaxBytesHandler(mux, maxBody))
 }
 
 const usage = `POST /north/SESSION           message=refund 1, balance 7, reward 3, print 2
 GET  /north/SESSION           lists the open questions
 POST /north/SESSION/QUESTION  answer=yes, answer=always, answer=no or result=TEXT
+POST /north/SESSION/answers   the same for several questions: QUESTION.answer=yes&OTHER.result=TEXT
 POST /north/SESSION/stop      stops the turn, and closes its questions
 `
 
@@ -61,29 +65,6 @@ func (s *service) ask(w http.ResponseWriter, r *http.Request) {
 	}
 	s.serve(w, r, func(ctx context.Context, agent *harness.Agent) (string, error) {
 		return agent.Ask(ctx, message)
-	})
-}
-
-var answers = map[string]tool.Answer{
-	"yes":    {Allow: true},
-	"always": {Allow: true, Session: true},
-	"no":     {},
-}
-
-func (s *service) answer(w http.ResponseWriter, r *http.Request) {
-	answer, ok := answers[r.PostFormValue("answer")]
-	if r.PostForm.Has("result") {
-		// Build the answer here. If a client could send all of it, a wrong field would reject the call.
-		result := tool.Text(r.PostForm.Get("result"))
-		result.IsError = r.PostForm.Has("failed")
-		answer, ok = tool.Answer{Result: &result}, true
-	}
-	if !ok {
-		http.Error(w, "send answer=yes, answer=always, answer=no or result=TEXT", http.StatusBadRequest)
-		return
-	}
-	s.serve(w, r, func(ctx context.Context, agent *harness.Agent) (string, error) {
-		return agent.Answer(ctx, r.PathValue("question"), answer)
 	})
 }
 

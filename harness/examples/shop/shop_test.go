@@ -291,6 +291,31 @@ func TestTwoResultsAtOnceBothReachTheModel(t *testing.T) {
 	}
 }
 
+func TestSeveralAnswersAreTakenTogetherOrNotAtAll(t *testing.T) {
+	shop := start(t, t.TempDir(), "")
+	asked := shop.say("/north/many", "refund 2, refund 3, print 1").Questions
+	require.Len(t, asked, 3)
+	withIDs := strings.NewReplacer("A", asked[0].ID, "B", asked[1].ID, "C", asked[2].ID).Replace
+	for form, want := range map[string]int{
+		"&":                             http.StatusBadRequest,
+		"A=yes":                         http.StatusBadRequest,
+		"A.answer=yes&B.answer=maybe":   http.StatusBadRequest,
+		"A.answer=yes&A.answer=no":      http.StatusBadRequest,
+		"A.answer=always&B.answer=no%":  http.StatusBadRequest,
+		"A.answer=yes&other.answer=yes": http.StatusNotFound,
+	} {
+		status, _ := shop.send("/north/many/answers", withIDs(form))
+		assert.Equal(t, want, status, form)
+	}
+
+	form := withIDs("A.answer=always&B.answer=no&C.result=printed")
+	_, answered := shop.send("/north/many/answers", form)
+	assert.Regexp(t, `^Customer 7 got 25\. refund was not run.* printed$`, answered.Text)
+	status, _ := shop.send("/north/many/answers", form)
+	assert.Equal(t, http.StatusNotFound, status, "a double click")
+	assert.Equal(t, 25, shop.balance("north"))
+}
+
 // The guide for services prints run.
 func TestTheServiceSurvivesMishaps(t *testing.T) {
 	oddtools.Chat.TestMishaps(t, func(t *testing.T, client *http.Client, tools tool.Tools) oddtools.Say {

@@ -1,0 +1,71 @@
+package main
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/tool"
+)
+
+var answers = map[string]tool.Answer{
+	"yes":    {Allow: true},
+	"always": {Allow: true, Session: true},
+	"no":     {},
+}
+
+// answerIn returns the answer in those fields of a form whose names begin with prefix.
+func answerIn(form url.Values, prefix string) (tool.Answer, bool) {
+	if form.Has(prefix + "result") {
+		// Build the answer here. If a client could send all of it, a wrong field would reject the call.
+		result := tool.Text(form.Get(prefix + "result"))
+		result.IsError = form.Has(prefix + "failed")
+		return tool.Answer{Result: &result}, true
+	}
+	answer, ok := answers[form.Get(prefix+"answer")]
+	return answer, ok
+}
+
+func (s *service) answer(w http.ResponseWriter, r *http.Request) {
+	_ = r.ParseMultipartForm(maxBody) // it also reads a plain form; a broken one has no answer
+	answer, ok := answerIn(r.PostForm, "")
+	if !ok {
+		http.Error(w, "send answer=yes, answer=always, answer=no or result=TEXT", http.StatusBadRequest)
+		return
+	}
+	s.serve(w, r, func(ctx context.Context, agent *harness.Agent) (string, error) {
+		return agent.Answer(ctx, r.PathValue("question"), answer)
+	})
+}
+
+// answerAll takes the answers to several questions, so that their calls can overlap.
+func (s *service) answerAll(w http.ResponseWriter, r *http.Request) {
+	byQuestion, ok := answersIn(r)
+	if !ok {
+		http.Error(w, "send a URL-encoded form of up to 64 KiB that has, once for each question, "+
+			"QUESTION.answer=yes, always or no, or QUESTION.result=TEXT", http.StatusBadRequest)
+		return
+	}
+	s.serve(w, r, func(ctx context.Context, agent *harness.Agent) (string, error) {
+		return agent.AnswerAll(ctx, byQuestion)
+	})
+}
+
+// answersIn reads a form in which the name of each field begins with the ID of a question and a dot.
+func answersIn(r *http.Request) (map[string]tool.Answer, bool) {
+	if err := r.ParseForm(); err != nil { // the rest could have "always" without the no beside it
+		return nil, false
+	}
+	byQuestion := map[string]tool.Answer{}
+	for name, values := range r.PostForm {
+		question, _, _ := strings.Cut(name, ".")
+		answer, ok := answerIn(r.PostForm, question+".")
+		if !ok || len(values) > 1 {
+			return nil, false
+		}
+		byQuestion[question] = answer
+	}
+	return byQuestion, len(byQuestion) > 0
+}

@@ -1,0 +1,117 @@
+package service
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/keywave-go/keywave/tool"
+)
+
+// Answer answers a question, goes on with its message as [tool.Pipeline.Resume] does, and returns
+// like [Service.Run]. It waits for the call that it allows: to let several calls overlap, use
+// [Service.AnswerAll].
+//
+// ctx must stand for the user whose message this is, with their tenant, even if someone else answers.
+// The policy judges all waiting calls again with it, so under a manager's login, a policy that trusts
+// managers would run them unasked.
+//
+// If the question is not open, for example after a double click, nothing happens and the error
+// wraps [tool.ErrNoQuestion]. So only one Answer gets the results and goes on with the model.
+// An approval for an external call, or a result for an approval, is an error that changes nothing.
+//
+// If the process that worked on the message has died, Answer runs nothing and returns the results
+// of the message. These include the result in the answer. If no call can take that result, the
+// error wraps ErrNoQuestion, and [Service.Last] returns the results. Once the message has ended,
+// the results of its other external calls get ErrNoQuestion too.
+func (s *Service) Answer(ctx context.Context, conversation, question string, answer tool.Answer) (Message, error) {
+	return s.AnswerAll(ctx, conversation, map[string]tool.Answer{question: answer})
+}
+
+// AnswerAll is [Service.Answer] for several questions, by their IDs. Their calls overlap where their
+// claims allow it, and the other questions stay open. Approvals, refusals and the results of external
+// calls can be mixed, and a refusal counts even beside "always". As for Answer, ctx must stand for
+// the user whose message this is.
+//
+// It takes all answers or none. If the map is empty, or one of the questions is not open, the error
+// wraps [tool.ErrNoQuestion]. An answer of the wrong kind is an error too. If the process that worked
+// on the message has died, the rules of Answer apply to each answer. If one then fails, pass the
+// others again before you call Last, which would end the message without their results.
+//
+// With [tool.Pipeline.SkipDependents], only one approval is open at a time, so approved calls
+// cannot overlap.
+func (s *Service) AnswerAll(ctx context.Context, conversation string, answers map[string]tool.Answer) (Message, error) {
+	if len(answers) == 0 {
+		return Message{}, fmt.Errorf("no answer was given: %w", tool.ErrNoQuestion)
+	}
+	return s.serve(ctx, conversation, func(ctx context.Context, r *request) (Message, error) {
+		if r.state.abandoned() {
+			return s.answerAbandoned(ctx, r, answers)
+		}
+		resumption := tool.Resumption{
+			Calls:   r.state.calls(),
+			Results: r.state.results(),
+			Answers: answers,
+			Take: func(ctx context.Context, interrupted []tool.Result) error {
+				external, err := resultsIn(answers)
+				if err != nil {
+					return err
+				}
+				r.state.resume(interrupted, external)
+				return r.acquire(ctx)
+			},
+		}
+		results, err := s.pipeline.Resume(ctx, s.tools, resumption, s.options...)
+		if !r.acquired() {
+			return Message{}, err
+		}
+		return r.release(ctx, results, err)
+	})
+}
+
+// answerAbandoned ends a message whose request has died. An approval comes too late for it, but the
+// work of an external call is done, and the answer may be the only copy of its result.
+func (s *Service) answerAbandoned(ctx context.Context, r *request, answers map[string]tool.Answer) (Message, error) {
+	external, err := resultsIn(answers)
+	if err != nil {
+		return Message{}, err
+	}
+	for question, answer := range answers {
+		isApproval := answer.Allow && answer.Result == nil
+		if isApproval && r.state.handedOutWith(question) != nil {
+			return Message{}, fmt.Errorf("answer %q: the question is an external call, "+
+				"which needs a Result and no approval", question)
+		}
+	}
+	for question, result := range external {
+		kept := r.state.receive(question, result) // only end stores it, so an error changes nothing
+		if !kept {
+			return Message{}, fmt.Errorf("%w: %.100q; the message was interrupted, so pass any other "+
+				"results again, or get those of the message from Last", tool.ErrNoQuestion, question)
+		}
+	}
+	return s.end(ctx, r)
+}
+
+// resultsIn returns the results in some answers, by question, in the form that a review would get.
+// Only package tool knows which results are valid and how it completes them, so each goes through a
+// pipeline without any hooks.
+func resultsIn(answers map[string]tool.Answer) (map[string]tool.Result, error) {
+	external := map[string]tool.Result{}
+	for question, answer := range answers {
+		if answer.Result == nil {
+			continue
+		}
+		out := tool.Result{Code: tool.Pending, Pending: &tool.PendingCall{Question: question, External: true}}
+		results, err := new(tool.Pipeline).Resume(context.Background(), new(tool.Set), tool.Resumption{
+			Calls:   []tool.Call{{}},
+			Results: []tool.Result{out},
+			Answers: map[string]tool.Answer{question: answer},
+			Take:    func(context.Context, []tool.Result) error { return nil },
+		})
+		if err != nil {
+			return nil, err
+		}
+		external[question] = results[0]
+	}
+	return external, nil
+}
