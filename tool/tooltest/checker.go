@@ -19,6 +19,7 @@ type checker[W any] struct {
 	tools  func(W) ([]*tool.Tool, error)
 	setup  setup // has run in each of its worlds
 	source source
+	trail  *trail // nil, except during the exploration
 
 	external []string // the tools that are skipped, because they have no body
 

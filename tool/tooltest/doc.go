@@ -68,6 +68,10 @@
 // because the variations of an argument reach only some dozens of records, and 64 at most. Effects
 // that appear neither in a result nor in the digest, such as a sent email, are not compared.
 //
+// Check cannot tell that a digest leaves something out, such as a table or unexported fields. Data
+// that outlives its world can then go unnoticed too, as it can if the calls in each world take a
+// second or more. So remove one claim, and make sure that your test fails.
+//
 // Check is unlikely to reach the following cases by itself, so add an example for each of them:
 //
 //   - A call that needs a value that appears neither in the state nor in a result. That can be an

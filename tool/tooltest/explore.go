@@ -21,10 +21,14 @@ const (
 // explore runs the examples and their variations, to learn which calls are worth combining.
 func (c *checker[W]) explore(t rapid.TB) {
 	t.Helper()
+	c.trail = new(trail)
+	defer func() { c.trail = nil }() // it costs a digest for each world
 	examples := c.examples(t)
 	c.addProbes(c.probe(t, examples, examples))
 	if len(c.setup) == 0 {
-		c.findSequences(t, examples)
+		inOneWorld := c.run(t, examples, oneByOne).results
+		requireOwnData(t, c.probes, inOneWorld)
+		c.findSequences(t, examples, inOneWorld)
 	}
 	invented := c.invent(t)
 	seeds := slices.Concat(examples, invented)
@@ -140,9 +144,9 @@ func (c *checker[W]) examples(t rapid.TB) []tool.Call {
 }
 
 // findSequences finds examples that need earlier ones, as shipping an order needs its payment.
-func (c *checker[W]) findSequences(t rapid.TB, examples []tool.Call) {
+func (c *checker[W]) findSequences(t rapid.TB, examples []tool.Call, inOneWorld []result) {
 	t.Helper()
-	for i, r := range c.run(t, examples, oneByOne).results {
+	for i, r := range inOneWorld {
 		if !c.probes[i].result.failed {
 			continue
 		}

@@ -22,6 +22,7 @@ type instance struct {
 	digest    func() (string, error)
 	normalize normalizer
 	close     func()
+	trail     *trail // gets each state; can be nil
 
 	mu        sync.Mutex
 	unclaimed []string // the errors of exec.CheckClaims
@@ -46,22 +47,37 @@ func (c *checker[W]) open(t rapid.TB) *instance {
 			t.Errorf("close a world: %v", err)
 		}
 	}
+	isReady := false
+	defer func() {
+		if !isReady { // the test has ended, and the caller cannot close the world
+			w.close()
+		}
+	}()
 	tools, err := c.tools(world)
 	if err == nil {
 		w.tools, err = tool.NewSet(tools...)
 	}
 	if err != nil {
-		w.close()
 		t.Fatalf("make the tools: %v", err)
+	}
+	if c.trail != nil {
+		c.trail.follow(w)
 	}
 	for _, call := range c.setup {
 		w.runAlone(call)
 	}
+	isReady = true
 	return w
 }
 
 // state returns the normalized digest.
-func (w *instance) state() string { return w.normalize.text(w.rawState()) }
+func (w *instance) state() string {
+	state := w.normalize.text(w.rawState())
+	if w.trail != nil {
+		w.trail.note(state)
+	}
+	return state
+}
 
 func (w *instance) rawState() string {
 	text, err := w.digest()

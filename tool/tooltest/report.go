@@ -26,14 +26,9 @@ func report(calls []tool.Call, want, got outcome) string {
 		fmt.Fprintf(&b, "order: %s\n", strings.Join(steps, ", then "))
 	}
 	for i := range calls {
-		what := fmt.Sprintf("result of call %d", i+1)
-		switch one, other := want.results[i], got.results[i]; {
-		case one.content != other.content:
-			difference(&b, what, one.content, other.content)
-		case one.value != other.value:
-			difference(&b, what, one.value, other.value)
-		case one.rest != other.rest:
-			difference(&b, what, one.rest, other.rest)
+		if want.results[i] != got.results[i] {
+			one, other := want.results[i].differingPart(got.results[i])
+			difference(&b, fmt.Sprintf("result of call %d", i+1), one, other)
 		}
 	}
 	if want.world != got.world {
@@ -67,9 +62,14 @@ const (
 	maxLine    = 120 // characters
 )
 
-// difference shows the members or lines that differ.
+// difference shows how the outcome of another order differs.
 func difference(b *strings.Builder, what, want, got string) {
-	fmt.Fprintf(b, "%s (- one by one, + in this order):\n", what)
+	fmt.Fprintf(b, "%s (- one by one, + in this order):\n%s", what, listChanges(want, got))
+}
+
+// listChanges shows the members or lines that differ.
+func listChanges(want, got string) string {
+	b := new(strings.Builder)
 	changes := diff(want, got)
 	for _, c := range first(maxChanges, changes) {
 		label := ""
@@ -90,6 +90,7 @@ func difference(b *strings.Builder, what, want, got string) {
 	if len(changes) > maxChanges {
 		fmt.Fprintf(b, "\tand %d more\n", len(changes)-maxChanges)
 	}
+	return b.String()
 }
 
 // excerpt returns at most a line of a part of a text, and marks where something is left out.

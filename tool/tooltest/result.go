@@ -20,6 +20,17 @@ type result struct {
 	rest    string
 }
 
+// differingPart returns the first part in which two results differ.
+func (r result) differingPart(other result) (mine, others string) {
+	switch {
+	case r.content != other.content:
+		return r.content, other.content
+	case r.value != other.value:
+		return r.value, other.value
+	}
+	return r.rest, other.rest
+}
+
 // A normalizer is [World.Normalize]. It can be nil.
 type normalizer func(string) string
 

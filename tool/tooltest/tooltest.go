@@ -13,7 +13,8 @@ import (
 // them. Only New and Digest are required. [Directory] returns a World for tools that work on files.
 type World[W any] struct {
 	// New returns a fresh world. All worlds must start with the same state. A test makes some
-	// thousands of them, but only one at a time, so New can also reset a shared server.
+	// thousands of them, but only one at a time, so New can also reset a shared server. The
+	// test fails if the digest shows that a world has kept changes from the previous one.
 	New func() (W, error)
 
 	// Digest returns everything that calls can change, as text in a fixed order. JSON gives the
