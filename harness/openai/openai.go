@@ -16,6 +16,9 @@
 // A call that the model writes as text, such as <tool_call>…, counts as its answer and does not run,
 // so check the chat template and the tool parser of a local server if you see one.
 //
+// If a chat stream has a call in pieces and then again whole, with the same ID, that call runs once.
+// Two copies that both come whole, or both in pieces, count as a repeat by the model, and both run.
+//
 // On Azure, set [Config.API] to [Responses], because newer models take tools only through that API.
 //
 // Ollama drops the beginning of a conversation that exceeds its window, which can be as small as

@@ -32,8 +32,9 @@ type call struct {
 	extra          json.RawMessage
 	cutOff         bool
 
-	pieces int  // how many have come under its label
-	joined bool // from several fragments
+	pieces       int  // how many have come under its label
+	inFirstPiece int  // bytes of the arguments
+	joined       bool // from several fragments
 }
 
 // hasWholeArguments reports whether no further piece can continue the arguments.
@@ -70,6 +71,9 @@ func (a *answer) addPiece(c *call, p piece) {
 	c.arguments.WriteString(string(p.Function.Arguments))
 	if present(p.Extra) {
 		c.extra = p.Extra
+	}
+	if c.pieces == 0 {
+		c.inFirstPiece = c.arguments.Len()
 	}
 	c.pieces++
 	a.size += p.size()
@@ -127,6 +131,7 @@ func beginsAnother(c *call, p piece) bool {
 // order.
 func (a *answer) assembleCalls() {
 	a.calls = joinFragments(a.calls)
+	a.calls = withoutEchoes(a.calls)
 	seen := map[int]bool{}
 	for _, c := range a.calls {
 		if c.index == anyIndex || seen[c.index] {
