@@ -95,6 +95,8 @@ func (r replacement) inText(text string) (after string, n int, err error) {
 		return "", 0, fmt.Errorf("it does not have the text to replace%s", nearMiss(text, r.old))
 	case n > 1 && !r.all:
 		return "", 0, fmt.Errorf("it has the text to replace %d times: add some of the text around the right one, or set replace_all", n)
+	case !r.all && occursAgain(text, r.old):
+		return "", 0, errors.New("it has the text to replace in several places that overlap: add some of the text around the right one")
 	}
 	if err := mustFit(int64(len(text))+int64(n)*int64(len(r.new)-len(r.old)), maxFile); err != nil {
 		return "", 0, err
@@ -114,13 +116,25 @@ func (r replacement) inText(text string) (after string, n int, err error) {
 	return b.String(), n, nil
 }
 
-// occurrences returns how often a text has a part, and where each one begins and ends. If the part
-// is not there exactly, LF and CRLF match each other.
-func occurrences(text, part string) (n int, places iter.Seq2[int, int]) {
-	searched := text
-	if !strings.Contains(text, part) {
-		searched, part = charset.ToLF(text), charset.ToLF(part)
+// forSearch returns a text and a part in the form in which they are compared. If the part is not
+// there exactly, LF and CRLF match each other.
+func forSearch(text, part string) (string, string) {
+	if strings.Contains(text, part) {
+		return text, part
 	}
+	return charset.ToLF(text), charset.ToLF(part)
+}
+
+// occursAgain reports whether a part begins in a second place, which can lie within the first.
+func occursAgain(text, part string) bool {
+	text, part = forSearch(text, part)
+	first := strings.Index(text, part)
+	return strings.Contains(text[first+1:], part)
+}
+
+// occurrences returns how often a text has a part without overlaps, and where each one begins and ends.
+func occurrences(text, part string) (n int, places iter.Seq2[int, int]) {
+	searched, part := forSearch(text, part)
 	return strings.Count(searched, part), func(yield func(from, to int) bool) {
 		rest, at := searched, 0
 		skip := func(n int) int { // n bytes of searched; it returns the place in text

@@ -336,3 +336,15 @@ func TestCancelledWrites(t *testing.T) {
 	}
 	assert.Equal(t, "B", w.text("a"))
 }
+
+func TestAnEditWhoseMatchesOverlapIsAmbiguous(t *testing.T) {
+	for _, end := range []string{"\n", "\r\n"} {
+		rows := func(text string) string { return strings.ReplaceAll(text, " ", end) }
+		w := newWorld(t, "a = "+rows("0 0 0 x"), "b = "+rows("0 0 0 x"))
+		assert.Contains(t, w.fails("edit", "path", "a", "old", "0\n0\n", "new", "1\n"), "overlap: add some of the text")
+		ok[writeValue](w, "edit", "path", "a", "old", "0\n0\nx", "new", "1\nx")
+		assert.Equal(t, rows("0 1 x"), w.text("a"))
+		ok[writeValue](w, "edit", "path", "b", "old", "0\n0\n", "new", "1\n", "replace_all", true)
+		assert.Equal(t, rows("1 0 x"), w.text("b"))
+	}
+}
