@@ -178,3 +178,18 @@ func TestVersionAndAllFlagsAreShown(t *testing.T) {
 	require.NoError(t, err)
 	assert.Regexp(t, "(?s)--help-all.*--key-file.*--code.*--json", help)
 }
+
+func TestHelpIsAlsoACommand(t *testing.T) {
+	for _, command := range [][]string{nil, {"agent"}, {"mcp"}, {"run"}} {
+		want, err := keywave(t, append(command, "--help")...)
+		require.NoError(t, err)
+		got, err := keywave(t, append([]string{"help"}, command...)...)
+		require.NoError(t, err)
+		assert.Equal(t, want, got)
+	}
+	help, err := keywave(t, "help", "mcp", "--", "no-such-server")
+	require.NoError(t, err)
+	assert.Contains(t, help, "Usage: keywave mcp")
+	_, err = keywave(t, "help", "agnet")
+	assert.ErrorContains(t, err, "agnet")
+}

@@ -62,8 +62,11 @@ func main() {
 
 // run runs the command line. Without arguments, it prints the help.
 func run(ctx context.Context, args []string, out output) (err error) {
-	if len(args) == 0 {
+	switch {
+	case len(args) == 0:
 		args = []string{"--help"}
+	case args[0] == "help": // the flag comes first, because after "--" it would go to a server
+		args = append([]string{"--help"}, args[1:]...)
 	}
 	type helpShown struct{} // kong prints the help while it parses, and calls Exit
 	defer func() {
