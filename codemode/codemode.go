@@ -17,10 +17,14 @@ const Name = "run_code"
 
 // Options say what the model can do, and how its programs run. The zero Options are a good start.
 type Options struct {
-	Direct      bool                  // the model can also call the tools itself, without a program
-	Limits      Limits                // of each program
-	Admission   func() plan.Admission // which call of a program may start next; nil: [plan.NewWaves]
-	GracePeriod time.Duration         // how long a cancelled call is waited for, see [exec.GracePeriod]; 0: 3 seconds
+	Direct bool   // the model can also call the tools itself, without a program
+	Limits Limits // of each program
+
+	// Admission decides which call of a program may start next. The default is [plan.NewWaves]. If a
+	// program starts several chains of conflicting calls at once, [plan.NewKeyed] is faster.
+	Admission func() plan.Admission
+
+	GracePeriod time.Duration // how long a cancelled call is waited for, see [exec.GracePeriod]; 0: 3 seconds
 }
 
 // New returns a view of tools for a model that writes programs, which run in the runtime. Later changes of the tools are visible
