@@ -68,9 +68,9 @@
 // because the variations of an argument reach only some dozens of records, and 64 at most. Effects
 // that appear neither in a result nor in the digest, such as a sent email, are not compared.
 //
-// Check cannot tell that a digest leaves something out, such as a table or unexported fields. Data
-// that outlives its world can then go unnoticed too, as it can if the calls in each world take a
-// second or more. So remove one claim, and make sure that your test fails.
+// Check cannot tell that a digest leaves something out, such as a table or unexported fields. It
+// can also miss that worlds share data, above all if the digest does not show that data, or if the
+// calls in each world take a second or more. So remove one claim, and make sure that your test fails.
 //
 // Check is unlikely to reach the following cases by itself, so add an example for each of them:
 //

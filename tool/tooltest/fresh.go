@@ -14,11 +14,13 @@ import (
 const (
 	sharedData = "A new world starts with changes that calls have made in the previous one, so wrong " +
 		"claims could pass. Let World.New build all data anew, or reset every table, file and " +
-		"global variable. A copy of a map or a struct still shares the maps, slices and pointers in it.\n"
+		"global variable. A copy of a map or a struct still shares the maps, slices and pointers in it. " +
+		orNormalize
 	dataOutside = "No example changes the digest, yet one that claims to write gives another result " +
 		"in a new world. So its data outlives the world, and wrong claims could pass. Let World.New " +
 		"create or reset the store that the tools really use, and let World.Digest show that store. " +
-		"If only a time or a random value differs, remove it with World.Normalize.\n"
+		orNormalize
+	orNormalize = "If only a time or a random value differs, remove it with World.Normalize.\n"
 )
 
 // A trail has the first and the latest state of a world, for a comparison with the next world.
@@ -56,23 +58,35 @@ func (tr *trail) isLeftOverIn(state string) bool {
 	case tr.latest:
 		return true
 	}
-	wasMade := setOf(changedWords(tr.start, tr.latest))
-	return slices.ContainsFunc(changedWords(tr.start, state), func(c change) bool { return wasMade[c] })
+	removed, added := changedWords(tr.start, tr.latest)
+	missing, extra := changedWords(tr.start, state)
+	if len(extra) > 0 { // a word is also missing if New has put another time in its place
+		return haveCommonWord(extra, added)
+	}
+	return haveCommonWord(missing, removed)
 }
 
-// changedWords is diff with one change for each word that has come or gone. A single line of a
-// digest can show both a table that is reset and one that is not.
-func changedWords(before, after string) (words []change) {
+// A placedWord is a word in a digest, with the path of its [change].
+type placedWord struct{ path, word string }
+
+// changedWords is finer than diff, because one line of a digest can show both a table that is reset
+// and one that is not.
+func changedWords(before, after string) (removed, added []placedWord) {
 	for _, c := range diff(before, after) {
 		was, is := wordsOf(c.before), wordsOf(c.after)
 		for _, word := range without(was, is) {
-			words = append(words, change{path: c.path, before: word})
+			removed = append(removed, placedWord{c.path, word})
 		}
 		for _, word := range without(is, was) {
-			words = append(words, change{path: c.path, after: word})
+			added = append(added, placedWord{c.path, word})
 		}
 	}
-	return words
+	return removed, added
+}
+
+func haveCommonWord(a, b []placedWord) bool {
+	inB := setOf(b)
+	return slices.ContainsFunc(a, func(w placedWord) bool { return inB[w] })
 }
 
 // alwaysShows reports whether the digest stays the same without any call. If it does not, compare
@@ -94,8 +108,9 @@ func requireOwnData(t rapid.TB, examples []*probe, again []result) {
 	if slices.ContainsFunc(examples, (*probe).writes) {
 		return
 	}
-	for i, p := range first(maxCallsPerWorld, examples) {
-		if p.claimsWrite() && p.result != again[i] {
+	for i, p := range first(maxCallsPerWorld, examples) { // later probes have had another world
+		mayHaveWritten := p.claimsWrite() && !p.result.failed
+		if mayHaveWritten && p.result != again[i] {
 			t.Fatalf("%sresult of %s %s (- in one world, + in the next):\n%s",
 				dataOutside, p.call.Name, p.call.Arguments, listChanges(p.result.differingPart(again[i])))
 		}

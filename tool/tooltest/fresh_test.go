@@ -92,6 +92,8 @@ func TestWhatCountsAsLeftOver(t *testing.T) {
 		{"[a] []", "[] [a]", "[] [a]", true},
 		{"a\nb\ntotal 2", "b\ntotal 1", "b\ntotal 2", true},
 		{"total 0", "a\ntotal 1", "a\ntotal 0", true},
+		{"due Monday", "due", "due Tuesday", false},
+		{"a weekend", "b weekend", "a", false},
 		{"a Monday", "b Monday", "a Tuesday", false},
 		{`{"count":1,"day":1}`, `{"count":2,"day":1}`, `{"count":1,"day":2}`, false},
 	} {
@@ -155,4 +157,32 @@ func TestAQuotaOutsideTheWorldIsNotTakenForSharedData(t *testing.T) {
 			return append(tools, mail), err
 		}))
 	}
+}
+
+func TestWritesThatTheDigestLacksAreNotTakenForSharedData(t *testing.T) {
+	world, names, isWarm := tillWorld(newTill), []string{"a", "b", "c", "d", "e", "f"}, false
+	world.Examples, world.Pairs = nil, -1
+	for i := range 102 { // more than the exploration runs in one world
+		world.Examples = append(world.Examples, tool.Call{Name: names[i%6], Arguments: fmt.Sprintf(`{"name":"%d"}`, i)})
+	}
+	assert.Empty(t, explorationOf(t, world, func(till) (tools []*tool.Tool, err error) {
+		count := 0
+		spec := tool.Spec[readArgs, int]{
+			Classify: func(readArgs) (plan.Call, error) { return plan.Writes("count"), nil },
+			Run: func(context.Context, readArgs) (int, error) {
+				count++
+				if !isWarm {
+					isWarm = true
+					return 0, errors.New("the service is starting")
+				}
+				return count, nil
+			},
+		}
+		tools = make([]*tool.Tool, len(names))
+		for i, name := range names {
+			spec.Name = name
+			tools[i], err = tool.New(spec)
+		}
+		return tools, err
+	}))
 }
