@@ -2,8 +2,9 @@ package openai
 
 import (
 	"cmp"
-	"encoding/json"
 	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
 )
 
 // withoutEchoes leaves out the copies that some gateways add to a stream: after the pieces of each
@@ -15,11 +16,11 @@ func withoutEchoes(calls []*call) []*call {
 	type content struct{ id, name, arguments string }
 	streamed := map[content]*call{}
 	originals := map[*call]*call{} // by their copies
-	uncopied := map[content]int{}
+	uncopied := map[content]int{}  // calls less copies; a gateway can send several copies of one
 	for _, c := range calls {
 		key := content{c.id, c.name, inOneSpelling(c.arguments.String())}
 		original := streamed[key]
-		if original != nil && c.id != "" && c.cameWhole() {
+		if original != nil && c.id != "" && c.mayEcho(original) {
 			originals[c] = original
 			uncopied[key]--
 			continue
@@ -50,17 +51,23 @@ func withoutEchoes(calls []*call) []*call {
 }
 
 // cameWhole reports whether the call has arguments, and its first piece had all of them.
-func (c *call) cameWhole() bool { return c.inFirstPiece > 0 && c.inFirstPiece == c.arguments.Len() }
+func (c *call) cameWhole() bool {
+	inLaterPieces := c.arguments.String()[c.inFirstPiece:]
+	return c.inFirstPiece > 0 && strings.TrimSpace(inLaterPieces) == ""
+}
+
+// mayEcho reports whether c has come in the way in which a copy of a streamed call does.
+func (c *call) mayEcho(streamed *call) bool {
+	if c.arguments.Len() == 0 {
+		return c.pieces < streamed.pieces
+	}
+	return c.cameWhole()
+}
 
 // inOneSpelling undoes what a gateway changes if it decodes arguments and encodes them again.
 func inOneSpelling(arguments string) string {
-	if !json.Valid([]byte(arguments)) {
-		return cmp.Or(arguments, "{}")
-	}
-	decoder := json.NewDecoder(strings.NewReader(arguments))
-	decoder.UseNumber()
-	var value any
-	_ = decoder.Decode(&value)        // it is valid
-	encoded, _ := json.Marshal(value) // it came from JSON
-	return string(encoded)
+	value := jsontext.Value(cmp.Or(arguments, "{}"))
+	exactIntegers := jsontext.CanonicalizeRawInts(false)
+	_ = value.Canonicalize(exactIntegers) // invalid JSON stays as it is
+	return string(value)
 }

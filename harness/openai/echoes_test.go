@@ -28,6 +28,8 @@ func TestAnEchoIsDroppedButARepeatIsNot(t *testing.T) {
 		"echo with an empty piece": {stream{pieces(0, "x", a), whole(1, "x", a), rest(1, "")}, []string{a}},
 		"echo, encoded again":      {stream{pieces(0, "x", a), whole(1, "x", `{"id":9007199254740993,"to":"\u00e9"}`)}, []string{a}},
 		"echo without arguments":   {stream{whole(0, "x", ""), whole(1, "x", "{}")}, []string{""}},
+		"echo of empty arguments":  {stream{whole(0, "x", ""), rest(0, ""), whole(1, "x", "")}, []string{""}},
+		"echo of a fraction":       {stream{pieces(0, "x", `{"sum":10.0}`), whole(1, "x", `{"sum":10}`)}, []string{`{"sum":10.0}`}},
 		"echoes at the end":        {stream{pieces(1, "y", b), pieces(0, "x", a), whole(0, "x", a), whole(1, "y", b)}, []string{a, b}},
 		"echo of the last call":    {stream{pieces(0, "x", a), pieces(1, "y", b), whole(2, "y", b)}, []string{a, b}},
 		"echoes of a repeat":       {stream{pieces(0, "x", a), whole(0, "x", a), pieces(1, "x", a), whole(1, "x", a)}, []string{a, a}},
@@ -37,6 +39,9 @@ func TestAnEchoIsDroppedButARepeatIsNot(t *testing.T) {
 		"repeat in pieces":         {stream{pieces(0, "x", a), pieces(1, "x", a)}, []string{a, a}},
 		"repeat of a whole call":   {stream{whole(0, "x", a), whole(0, "x", a)}, []string{a, a}},
 		"repeat among other calls": {stream{pieces(0, "x", a), pieces(1, "x", b), whole(2, "x", a)}, []string{a, b, a}},
+		"repeat after a line end":  {stream{whole(0, "x", a), rest(0, "\n"), whole(1, "x", a)}, []string{a + "\n", a}},
+		"repeat without arguments": {stream{whole(0, "x", ""), whole(1, "x", "")}, []string{"", ""}},
+		"other broken arguments":   {stream{pieces(0, "x", "{a}"), whole(1, "x", "{b}")}, []string{"{a}", "{b}"}},
 		"other arguments":          {stream{pieces(0, "x", a), whole(1, "x", b)}, []string{a, b}},
 		"another tool":             {stream{pieces(0, "x", a), {pieceEvent(1, "x", "refund", a)}}, []string{a, a}},
 	} {

@@ -17,7 +17,8 @@
 // so check the chat template and the tool parser of a local server if you see one.
 //
 // If a chat stream has a call in pieces and then again whole, with the same ID, that call runs once.
-// Two copies that both come whole, or both in pieces, count as a repeat by the model, and both run.
+// A copy counts as a repeat by the model instead if it comes in the same way as the first, or if
+// another call with that ID has no copy.
 //
 // On Azure, set [Config.API] to [Responses], because newer models take tools only through that API.
 //
