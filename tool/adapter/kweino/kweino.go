@@ -29,7 +29,9 @@
 //
 // Calls with equal names and arguments can get each other's results if their ids are equal too, or
 // after a resume of a graph that does not give the node its message again, as eino's agents do. The
-// effects have the right order.
+// effects have the right order, with one exception: after a resume, equal calls can lose their order
+// and their results if ArgumentsAliases has renamed their arguments. If your tools interrupt, rename
+// arguments in ToolArgumentsHandler instead.
 package kweino
 
 import (

@@ -12,14 +12,16 @@ import (
 	"github.com/cloudwego/eino/schema"
 
 	"github.com/keywave-go/keywave/tool/adapter"
+	"github.com/keywave-go/keywave/tool/internal/canonical"
 )
 
 type messageKey struct{}
 
 // A message is one run of a tools node.
 type message struct {
-	written []adapter.Call // by the model
-	coming  []adapter.Call // those that eino will run, with their final arguments, but without ids
+	written   []adapter.Call // by the model
+	coming    []adapter.Call // those that eino will run, with their final arguments, but without ids
+	unhandled []string       // the arguments of the coming calls, before the host's handler has changed them
 
 	once  sync.Once
 	order *adapter.Order
@@ -67,6 +69,7 @@ func collect(host argumentsHandler) argumentsHandler {
 		if !ok {
 			return "", errNoHandler
 		}
+		m.unhandled = append(m.unhandled, arguments)
 		before := len(m.coming)
 		if host != nil {
 			arguments, err = host(ctx, name, arguments)
@@ -111,7 +114,8 @@ func (m *message) findIDs(n *node) {
 	all := len(written) == len(m.coming)
 	for i, c := range slices.Backward(m.coming) {
 		for j, w := range slices.Backward(written) {
-			if all || n.name(w.Name) == c.Name && w.Arguments == c.Arguments {
+			isEqual := n.name(w.Name) == c.Name && canonical.Equal(w.Arguments, m.unhandled[i])
+			if all || isEqual {
 				m.coming[i].ID, written = w.ID, written[:j]
 				break
 			}

@@ -3,12 +3,15 @@ package kweino_test
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/cloudwego/eino/adk"
 	"github.com/cloudwego/eino/components/tool"
 	"github.com/cloudwego/eino/components/tool/utils"
 	"github.com/cloudwego/eino/compose"
+	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/tool/adapter"
 	"github.com/keywave-go/keywave/tool/adapter/internal/scenario"
@@ -32,4 +35,32 @@ func TestResume(t *testing.T) {
 		drain(t, must(runner.ResumeWithParams(ctx, "run", answers, opts...)))
 		return s.results
 	})
+}
+
+func TestEqualCallsKeepTheirResultsAfterAResumeWithChangedArguments(t *testing.T) {
+	for range 20 { // eino starts calls in any order
+		file, s := "", new(script)
+		edit := must(utils.InferTool("edit", "edit", func(ctx context.Context, in scenario.Args) (string, error) {
+			wasInterrupted, _, _ := tool.GetInterruptState[any](ctx)
+			if in.Text == "?" && !wasInterrupted {
+				return "", tool.Interrupt(ctx, "approve?")
+			}
+			file += in.Text
+			return file, nil
+		}))
+		for i, text := range "0?121" {
+			arguments := fmt.Sprintf(`{"words": "%c", "file": "a"}`, text)
+			s.calls = append(s.calls, adapter.Call{ID: fmt.Sprint(i), Name: "edit", Arguments: arguments})
+		}
+		conf := &compose.ToolsNodeConfig{Tools: []tool.BaseTool{edit}}
+		conf.ToolArgumentsHandler = func(_ context.Context, _, arguments string) (string, error) {
+			return strings.Replace(arguments, "words", "text", 1), nil
+		}
+		ctx, handler := t.Context(), kweino.Install(must(adapter.New(adapter.Config{})), conf)
+		opts := []adk.AgentRunOption{adk.WithCheckPointID("run"), adk.WithCallbacks(handler)}
+		runner := adk.NewRunner(ctx, adk.RunnerConfig{Agent: newAgent(t, "editor", s, conf), CheckPointStore: store{}})
+		answers := drain(t, runner.Query(ctx, "go", opts...))
+		drain(t, must(runner.ResumeWithParams(ctx, "run", answers, opts...)))
+		require.Equal(t, []string{"0", "0?", "0?1", "0?12", "0?121"}, s.results)
+	}
 }

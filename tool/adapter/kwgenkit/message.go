@@ -72,7 +72,8 @@ func newMessage(guard *adapter.Guard, requests []*ai.ToolRequest, isKnown func(t
 	return m, nil
 }
 
-// encode returns an input as the tool will get it. Genkit copies it through JSON on the way.
+// encode returns one text for all spellings of an input. It rounds large numbers, as Genkit does
+// before a tool gets them.
 func encode(input any) (string, error) {
 	data, err := json.Marshal(input)
 	if err != nil {
