@@ -132,6 +132,20 @@ func TestARefusalThatMeetsADeadlineSkipsOnlyItsDependents(t *testing.T) {
 	})
 }
 
+func TestARefusalYieldsToADenialButNotToADeadline(t *testing.T) {
+	for denied, want := range map[string]string{"refund": "DENIED", "": "APPROVAL_REJECTED"} {
+		synctest.Test(t, func(t *testing.T) {
+			v := newVisit(t, setting{Way: "Service", Skip: true, Limit: 8})
+			v.send("refund 1", "refund 1?")
+			v.denied, v.inPolicy = denied, tenSeconds
+			ctx, cancel := context.WithTimeout(north, time.Second)
+			defer cancel()
+			_ = v.answer(ctx, v.open()["refund 1?"], tooMuch)
+			assert.Equal(t, want, v.outcomes())
+		})
+	}
+}
+
 func TestAnswersThatACancelKeepsFromBeingTakenCanComeAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newShop(t)

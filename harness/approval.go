@@ -41,9 +41,10 @@ func (a *Agent) Answer(ctx context.Context, questionID string, answer tool.Answe
 // With [tool.Pipeline.SkipDependents], only one approval is open at a time, so approved calls
 // cannot overlap.
 //
-// A cancel or a deadline loses neither an external result nor the reason for a refusal. But both can
-// be lost if the process dies while [Config.Limit] holds back their call. The model then reads that
-// the call was interrupted, or did not run.
+// A cancel or the deadline of ctx loses neither an external result nor the reason for a refusal. A
+// crash can: if the process dies before an answered call has had its turn, as when [Config.Limit]
+// holds it back, the call's result says only that it was interrupted, or did not run. An external
+// result is then lost. A reason reaches the model in a separate note, if the log has saved it.
 func (a *Agent) AnswerAll(ctx context.Context, answers map[string]tool.Answer) (string, error) {
 	if len(answers) == 0 {
 		return "", fmt.Errorf("no answer was given: %w", tool.ErrNoQuestion)

@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/keywave-go/keywave/tool"
@@ -33,9 +34,11 @@ func (s *Service) Answer(ctx context.Context, conversation, question string, ans
 // the user whose message this is.
 //
 // It takes all answers or none. If the map is empty, or one of the questions is not open, the error
-// wraps [tool.ErrNoQuestion]. An answer of the wrong kind is an error too. If the process that worked
-// on the message has died, the rules of Answer apply to each answer. If one then fails, pass the
-// others again before you call Last, which would end the message without their results.
+// wraps [tool.ErrNoQuestion]. An answer of the wrong kind is an error too.
+//
+// If the process that worked on the message has died, AnswerAll runs nothing, as Answer does, and
+// keeps only the external results. If it returns an error for one answer, pass the others again
+// before you call Last, which would end the message without them.
 //
 // With [tool.Pipeline.SkipDependents], only one approval is open at a time, so approved calls
 // cannot overlap.
@@ -90,6 +93,22 @@ func (s *Service) answerAbandoned(ctx context.Context, r *request, answers map[s
 		}
 	}
 	return s.end(ctx, r)
+}
+
+// restoreRejections gives the pending calls that were rejected their results. With SkipDependents,
+// such a call can stay pending while an earlier question is open. Only package tool can read its
+// stored answer, so this begins a resumption, and gives it up in Take.
+func (s *Service) restoreRejections(ctx context.Context, r *request) {
+	take := func(_ context.Context, results []tool.Result) error {
+		for i, result := range results {
+			if result.Code == tool.ApprovalRejected {
+				r.state.Entries[i].Result = result
+			}
+		}
+		return errors.New("no call is to run")
+	}
+	resumption := tool.Resumption{Calls: r.state.calls(), Results: r.state.results(), Take: take}
+	_, _ = s.pipeline.Resume(ctx, s.tools, resumption, s.options...)
 }
 
 // resultsIn returns the results in some answers, by question, in the form that a review would get.

@@ -188,7 +188,7 @@ func TestSeveralAnswersOutliveACrash(t *testing.T) {
 
 func TestSeveralAnswersAfterACrashAreKeptTogetherOrNotAtAll(t *testing.T) {
 	inShop(t, func(t *testing.T, s *shop) {
-		q, svc := s.pause("print 1, print 2, refund 3, refund 4"), s.process()
+		q, svc := s.pause("print 1, print 2, refund 3, refund 4, print 5"), s.process()
 		_, err := s.diesAfter(2).Answer(t.Context(), "chat", q[3], yes)
 		require.Error(t, err)
 		jammed := tool.Answer{Result: new(tool.Text("jammed"))}
@@ -199,8 +199,30 @@ func TestSeveralAnswersAfterACrashAreKeptTogetherOrNotAtAll(t *testing.T) {
 			assert.Error(t, err)
 		}
 		jammed.Allow = true // it means nothing beside a result
-		m, err := svc.AnswerAll(t.Context(), "chat", map[string]tool.Answer{q[0]: printed, q[1]: jammed, q[2]: yes})
+		m, err := svc.AnswerAll(t.Context(), "chat", map[string]tool.Answer{q[0]: printed, q[1]: jammed, q[2]: yes, q[4]: {}})
 		require.NoError(t, err)
-		assert.Equal(t, []string{"printed", "jammed", "NOT_RUN", "INTERRUPTED"}, outcomes(m))
+		assert.Equal(t, []string{"printed", "jammed", "NOT_RUN", "INTERRUPTED", "INTERRUPTED"}, outcomes(m))
+	})
+}
+
+func TestCancelKeepsTheReasonOfARefusalThatWaitsForAnotherAnswer(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		s.pipeline.SkipDependents = true
+		var committed tool.Result
+		s.pipeline.Observe = func(_ context.Context, e tool.Event) error {
+			if e.Stage == tool.Committed && e.Call.Index == 1 {
+				committed = e.Result
+			}
+			return nil
+		}
+		q, svc := s.pause("refund 1, print 2"), s.process()
+		_, err := svc.Answer(t.Context(), "chat", q[1], tool.Answer{Text: "no paper"})
+		require.ErrorIs(t, err, tool.ErrPending)
+		m, err := svc.Cancel(t.Context(), "chat")
+		require.NoError(t, err)
+		assert.Equal(t, []string{"APPROVAL_UNAVAILABLE", "APPROVAL_REJECTED"}, outcomes(m))
+		assert.Contains(t, m.Results[1].Text(), "no paper")
+		assert.Equal(t, m.Results[1], committed)
+		assert.Equal(t, []string{"print 2"}, s.effects())
 	})
 }

@@ -154,6 +154,7 @@ func (s *Service) deliver(ctx context.Context, r *request) (Message, error) {
 
 // end gives each call of the message its final result, and runs none.
 func (s *Service) end(ctx context.Context, r *request) (Message, error) {
+	s.restoreRejections(ctx, r)
 	r.state.closeQuestions()
 	calls, results := r.state.calls(), r.state.results()
 	unfinished := r.state.unfinished()

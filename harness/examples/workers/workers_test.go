@@ -331,6 +331,15 @@ func TestAWorkersEditIsProtectedAfterARestart(t *testing.T) {
 	})
 }
 
+func TestAStoredConversationBeginsWithItsFirstTurn(t *testing.T) {
+	inProject(t, func(t *testing.T, p *project) {
+		log, start := session.OpenMemory(), time.Now()
+		p.leadIn(log)
+		p.leadIn(log)
+		assert.WithinDuration(t, start, p.continuing(log).started, 0)
+	})
+}
+
 func TestAlwaysHoldsForTheAgentThatAsked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var asked []string
