@@ -27,6 +27,9 @@ func (w *workspace) edit(ctx context.Context, in *editArgs) (writeValue, error) 
 	return w.apply(ctx, in.at, in)
 }
 
+// movesLines reports whether an edit gives the lines after it other numbers.
+func movesLines(old, new string) bool { return strings.Count(old, "\n") != strings.Count(new, "\n") }
+
 func (in *editArgs) draft(ctx context.Context, w *workspace, p keys.Path) (d draft, err error) {
 	if in.Old == "" || in.Old == in.New {
 		return d, errors.New("there is nothing to change: old must not be empty, and new must differ from it")
@@ -35,6 +38,7 @@ func (in *editArgs) draft(ctx context.Context, w *workspace, p keys.Path) (d dra
 		return d, err
 	}
 	d.known = versionOf(d.before)
+	d.movesLines = movesLines(in.Old, in.New)
 	d.after, d.replaced, err = replacement{in.Old, in.New, in.ReplaceAll}.inFile(d.before)
 	seen := w.known(in.Version, p)
 	if seen == "" || seen == d.known {

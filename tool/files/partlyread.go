@@ -14,7 +14,7 @@ func (w *workspace) mustNotBePartlyRead(ctx context.Context, write origin, p key
 	if w.protectedSince.Load() == nil || version == next {
 		return nil
 	}
-	gap, linesAtRead, isPartlyRead := w.received.gapIn(p.Key, version, write)
+	gap, expectedLines, isPartlyRead := w.received.gapIn(p.Key, version, write)
 	if !isPartlyRead {
 		return nil
 	}
@@ -24,7 +24,7 @@ func (w *workspace) mustNotBePartlyRead(ctx context.Context, write origin, p key
 	_, _, _ = w.scan(ctx, p, &now) // if this fails, the advised read will tell the model why
 	from := fmt.Sprintf("offset %d", gap.line)
 	switch {
-	case now.lines != linesAtRead: // the next read will discard the earlier pages
+	case now.lines != expectedLines: // the next read will discard the earlier pages
 		from = "offset 1"
 	case gap.column > 1 && int64(gap.column) <= now.width:
 		from += fmt.Sprintf(", column %d", gap.column)

@@ -197,3 +197,26 @@ func TestAnEditOfAnOlderFileDoesNotCoverAPersonsLaterChange(t *testing.T) {
 	assert.Contains(t, w.fails("write", "path", "a", "content", "x"), "you have not seen all of it")
 	assert.Equal(t, "from a person", w.text("a"))
 }
+
+func TestMovingALineDoesNotCountAnUnreadOneAsSeen(t *testing.T) {
+	calls := []tool.Call{
+		call("read", "path", "a", "limit", 1),
+		call("edit", "path", "a", "old", "one\n", "new", ""),
+		call("edit", "path", "a", "old", "three\n", "new", "three\none\n"),
+	}
+	for _, restarts := range []bool{false, true} {
+		w := newWorld(t, "a = "+threeLines)
+		w.protectNow()
+		results := w.run(calls)
+		if restarts {
+			ws := w.protectNow()
+			for i := range calls {
+				ws.Restore(calls[i], results[i])
+			}
+		}
+		assert.Contains(t, w.fails("write", "path", "a", "content", "x"), "from offset 1;")
+		w.do("read", "path", "a", "offset", 2) // "two" is now the first line
+		w.readOn("a", w.fails("write", "path", "a", "content", "x"))
+		ok[writeValue](w, "write", "path", "a", "content", "x")
+	}
+}

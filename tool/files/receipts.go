@@ -123,7 +123,7 @@ func (s *receipts) mayDestroy(key, version string, call origin) bool {
 }
 
 // gapIn returns the first gap in a version of which only a part had arrived when a call was made,
-// and how many lines the file had at its last read.
+// and the number of lines for which that place is valid.
 func (s *receipts) gapIn(key, version string, call origin) (gap textPosition, lines int, found bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -211,6 +211,16 @@ func (s *receipts) editUntouched(key, before, after string) {
 		s.put(key, r)
 	}
 	r.version, r.own = after, true
+}
+
+// shiftLines makes the next read discard the pages of a partly read file. That read could not tell
+// by itself that lines have moved, because a second edit can restore their number.
+func (s *receipts) shiftLines(key string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if r := s.byKey[key]; r != nil && !r.isWholeFor(origin{}) {
+		r.lines = math.MaxInt
+	}
 }
 
 // put is called with the lock held.

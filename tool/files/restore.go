@@ -81,11 +81,14 @@ func (w *workspace) restoreWrite(call tool.Call, result tool.Result) {
 	if err != nil || v.Path == "" {
 		return
 	}
-	var in struct{ Version string }
+	var in struct{ Version, Old, New string }
 	if call.Name == "write" {
 		w.received.addWritten(p.Key, v.Version, v.Created)
 	} else if err := json.Unmarshal([]byte(call.Arguments), &in); err == nil && !v.Unseen {
 		w.received.edit(p.Key, w.known(in.Version, p), v.Version)
+	}
+	if movesLines(in.Old, in.New) {
+		w.received.shiftLines(p.Key)
 	}
 	w.seen.Store(p.Key, v.Version)
 }

@@ -55,6 +55,7 @@ type draft struct {
 	known         string // the version that the file must have; empty: any
 	before, after []byte
 	replaced      int
+	movesLines    bool
 	unseen        bool // before is not the version that the model has seen
 	notes         []string
 }
@@ -141,6 +142,9 @@ func (w *workspace) apply(ctx context.Context, at place, in drafter) (v writeVal
 		w.received.edit(p.Key, d.known, v.Version)
 	default:
 		w.received.editUntouched(p.Key, d.known, v.Version)
+	}
+	if d.movesLines {
+		w.received.shiftLines(p.Key)
 	}
 	return v, nil
 }
