@@ -71,7 +71,7 @@ func (h *host) newAgent(ctx context.Context, log *session.Log, domain exec.Domai
 	})
 }
 
-// continuing returns a host whose conversation began when that in the log did. After a restart, the
+// continuing returns a copy of h that takes its starting time from the log. After a restart, the
 // edits of earlier workers would otherwise count as older than the conversation, and be unprotected.
 func (h *host) continuing(log *session.Log) *host {
 	continued := *h // agents that are running read h

@@ -40,7 +40,11 @@ func (h *host) subAgents() ([]*tool.Tool, error) {
 
 // runAgent is the Run of both tools.
 func (h *host) runAgent(ctx context.Context, in task) (string, error) {
-	if tool.InvocationOf(ctx).Class.Exclusive() { // Classify has found no key for the folder
+	call := tool.InvocationOf(ctx)
+	if call == nil {
+		return "", errors.New("a detached sub-agent cannot be confined: pass the context of its call")
+	}
+	if call.Class.Exclusive() { // Classify has found no key for the folder
 		return "", fmt.Errorf("%q is not a folder in the workspace: use a path such as src, or . for all", in.Folder)
 	}
 	tools, err := h.newTools() // its own, because they remember what one agent has read

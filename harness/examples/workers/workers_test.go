@@ -370,3 +370,20 @@ func TestACancelEndsTheWaitForAnotherAgentsQuestion(t *testing.T) {
 		assert.ErrorIs(t, err, context.DeadlineExceeded)
 	})
 }
+
+func TestADetachedWorkerIsRefused(t *testing.T) {
+	inProject(t, func(t *testing.T, p *project) {
+		work, err := tool.New(tool.Spec[task, string]{
+			Name: "work", MakesCalls: true,
+			Classify: func(in task) (plan.Call, error) { return p.root.Writes(in.Folder) },
+			Run:      func(ctx context.Context, in task) (string, error) { return p.runAgent(exec.Detach(ctx), in) },
+		})
+		require.NoError(t, err)
+		tools, err := p.newTools(work)
+		require.NoError(t, err)
+		results, err := p.pipeline.Run(t.Context(), tools, []tool.Call{p.delegate("work", "a", message(write("b/y", "new")))})
+		require.NoError(t, err)
+		assert.Contains(t, results[0].Text(), "cannot be confined")
+		assert.Equal(t, "old", p.file("b/y"))
+	})
+}
