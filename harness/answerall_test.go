@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -70,6 +72,55 @@ func TestARefusalCountsBesideAlways(t *testing.T) {
 		require.NoError(t, c.answerAll(north, answers{q[0]: always, q[1]: tooMuch, q[2]: done}))
 		assert.Equal(t, []string{"north: print 3", "north: refund 1"}, s.ran)
 		assert.Contains(t, c.end()[1].Text(), "too much")
+	})
+}
+
+func TestAlwaysAllowsALaterCallThatHasNoAnswer(t *testing.T) {
+	forEachHost(t, func(t *testing.T, s *shop, begin func() host) {
+		c := begin()
+		q := pausedAt(t, c, "refund 1, refund 2")
+		require.NoError(t, c.answerAll(north, answers{q[0]: always}))
+		assert.Len(t, s.ran, 2)
+	})
+}
+
+func TestWhatTheModelReadsAfterACrashWhileTheLimitHoldsBackAnswers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, store := newShop(t), new(records)
+		s.slowDown()
+		s.options = append(s.options, exec.Limit(1))
+		c := &logged{shop: s, log: openLog(t, store)}
+		q := pausedAt(t, c, "refund 1, print 2, refund 3")
+		atCrash := make(chan *records, 1)
+		time.AfterFunc(time.Second, func() {
+			store.mu.Lock()
+			defer store.mu.Unlock()
+			atCrash <- &records{all: slices.Clone(store.all)}
+		})
+		require.NoError(t, c.answerAll(north, answers{q[0]: yes, q[1]: done, q[2]: tooMuch}))
+
+		restarted := &logged{shop: s, log: openLog(t, <-atCrash)}
+		results := restarted.end()
+		assert.Equal(t, tool.Interrupted, results[1].Code)
+		assert.Equal(t, tool.NotRun, results[2].Code)
+		restarted.log.View(func(v *session.View) {
+			messages := v.Messages()
+			assert.Contains(t, messages[len(messages)-1].Text(), "too much")
+		})
+	})
+}
+
+func TestAPanicAfterAnAnswerIsNotLoggedAsACancel(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newShop(t)
+		c := hosts["Agent"](t, s).(*logged)
+		q := pausedAt(t, c, "refund 1")
+		broken := func(context.Context, harness.Request) (session.Message, error) { panic("broken") }
+		agent, err := harness.New(north, c.log, harness.Config{Model: broken, Tools: s.tools, Pipeline: s.pipeline, Options: s.options})
+		require.NoError(t, err)
+		assert.Panics(t, func() { _, _ = agent.Answer(north, q[0], yes) })
+		synctest.Wait()
+		c.log.View(func(v *session.View) { assert.Zero(t, v.Turns[0].Cancelled) })
 	})
 }
 
