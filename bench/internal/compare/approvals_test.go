@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"os"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -34,8 +35,8 @@ func timeWithApprovals(t *testing.T, messages [][]bench.TimedCall, opts ...exec.
 }
 
 func TestTheOrderOfApprovalsCostsUnderOnePercent(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it runs all recorded messages")
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+		t.Skip("it runs all recorded messages: set KEYWAVE_EXHAUSTIVE=1")
 	}
 	t.Chdir("../..")
 	sets := map[string][][]bench.TimedCall{"coding agents": readRecordings()}
