@@ -31,15 +31,15 @@ func (a *Agent) Answer(ctx context.Context, questionID string, answer tool.Answe
 }
 
 // AnswerAll is [Agent.Answer] for several questions, by their IDs. Their calls overlap where their
-// claims allow it, and the other questions stay open. Approvals, refusals and the results of external
-// calls can be mixed, and a refusal counts even beside "always". As for Answer, ctx must stand for
-// the user whose turn this is.
+// claims allow it. The map can hold any kinds of answers, and need not cover all questions. The others
+// stay open, unless an "always" allows their calls, but "always" never overrides a refusal. As for
+// Answer, ctx must stand for the user whose turn this is.
 //
 // It takes all answers or none. If the map is empty, or one of the questions is not open, the error
-// wraps [tool.ErrNoQuestion]. An answer of the wrong kind is an error too.
+// wraps [tool.ErrNoQuestion]. It also fails if an approval gets a result, or the reverse.
 //
-// With [tool.Pipeline.SkipDependents], only one approval is open at a time, so approved calls
-// cannot overlap.
+// [tool.Pipeline.SkipDependents] asks for the next approval only when the previous one has its answer.
+// With that setting, the calls that need one therefore still run one by one.
 //
 // A cancel or the deadline of ctx loses neither an external result nor the reason for a refusal. A
 // crash can: if the process dies before an answered call has had its turn, as when [Config.Limit]

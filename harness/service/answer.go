@@ -29,19 +29,19 @@ func (s *Service) Answer(ctx context.Context, conversation, question string, ans
 }
 
 // AnswerAll is [Service.Answer] for several questions, by their IDs. Their calls overlap where their
-// claims allow it, and the other questions stay open. Approvals, refusals and the results of external
-// calls can be mixed, and a refusal counts even beside "always". As for Answer, ctx must stand for
-// the user whose message this is.
+// claims allow it. The map can hold any kinds of answers, and need not cover all questions. The others
+// stay open, unless an "always" allows their calls, but "always" never overrides a refusal. As for
+// Answer, ctx must stand for the user whose message this is.
 //
 // It takes all answers or none. If the map is empty, or one of the questions is not open, the error
-// wraps [tool.ErrNoQuestion]. An answer of the wrong kind is an error too.
+// wraps [tool.ErrNoQuestion]. It also fails if an approval gets a result, or the reverse.
 //
 // If the process that worked on the message has died, AnswerAll runs nothing, as Answer does, and
 // keeps only the external results. If it returns an error for one answer, pass the others again
 // before you call Last, which would end the message without them.
 //
-// With [tool.Pipeline.SkipDependents], only one approval is open at a time, so approved calls
-// cannot overlap.
+// [tool.Pipeline.SkipDependents] asks for the next approval only when the previous one has its answer.
+// With that setting, the calls that need one therefore still run one by one.
 func (s *Service) AnswerAll(ctx context.Context, conversation string, answers map[string]tool.Answer) (Message, error) {
 	if len(answers) == 0 {
 		return Message{}, fmt.Errorf("no answer was given: %w", tool.ErrNoQuestion)
@@ -108,6 +108,7 @@ func (s *Service) restoreRejections(ctx context.Context, r *request) {
 		return errors.New("no call is to run")
 	}
 	resumption := tool.Resumption{Calls: r.state.calls(), Results: r.state.results(), Take: take}
+	// If it fails before Take, as after a change of the options, the message must still be able to end.
 	_, _ = s.pipeline.Resume(ctx, s.tools, resumption, s.options...)
 }
 

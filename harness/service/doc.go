@@ -21,7 +21,8 @@
 //
 // Nothing lists the questions of all conversations. For an operator's inbox, give the pipeline an
 // Approve that adds a row to a table of yours and returns [tool.ErrPending]. It is called once for
-// each question. Remove the row when Answer has taken it, or returns [tool.ErrNoQuestion].
+// each question. Remove the row when Answer has taken it, or returns [tool.ErrNoQuestion]. If
+// AnswerAll returns that error, some of its questions can still be open, so ask [Service.Questions].
 //
 // # Requests at the same time
 //

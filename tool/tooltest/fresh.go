@@ -111,8 +111,9 @@ func requireOwnData(t rapid.TB, examples []*probe, again []result) {
 	for i, p := range first(maxCallsPerWorld, examples) { // later probes have had another world
 		mayHaveWritten := p.claimsWrite() && !p.result.failed
 		if mayHaveWritten && p.result != again[i] {
+			one, other := p.result.differingPart(again[i])
 			t.Fatalf("%sresult of %s %s (- in one world, + in the next):\n%s",
-				dataOutside, p.call.Name, p.call.Arguments, listChanges(p.result.differingPart(again[i])))
+				dataOutside, p.call.Name, p.call.Arguments, listChanges(one, other))
 		}
 	}
 }

@@ -55,7 +55,7 @@ func (s *service) answerAll(w http.ResponseWriter, r *http.Request) {
 
 // answersIn reads a form in which the name of each field begins with the ID of a question and a dot.
 func answersIn(r *http.Request) (map[string]tool.Answer, bool) {
-	if err := r.ParseForm(); err != nil { // the rest could have "always" without the no beside it
+	if err := r.ParseForm(); err != nil { // if a broken "no" were dropped, an "always" could run its call
 		return nil, false
 	}
 	byQuestion := map[string]tool.Answer{}

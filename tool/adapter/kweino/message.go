@@ -19,9 +19,10 @@ type messageKey struct{}
 
 // A message is one run of a tools node.
 type message struct {
-	written   []adapter.Call // by the model
-	coming    []adapter.Call // those that eino will run, with their final arguments, but without ids
-	unhandled []string       // the arguments of the coming calls, before the host's handler has changed them
+	written []adapter.Call // by the model
+	coming  []adapter.Call // those that eino will run, with their final arguments, but without ids
+
+	originalArguments []string // of the coming calls, before the host's handler has changed them
 
 	once  sync.Once
 	order *adapter.Order
@@ -69,7 +70,7 @@ func collect(host argumentsHandler) argumentsHandler {
 		if !ok {
 			return "", errNoHandler
 		}
-		m.unhandled = append(m.unhandled, arguments)
+		m.originalArguments = append(m.originalArguments, arguments)
 		before := len(m.coming)
 		if host != nil {
 			arguments, err = host(ctx, name, arguments)
@@ -114,7 +115,7 @@ func (m *message) findIDs(n *node) {
 	all := len(written) == len(m.coming)
 	for i, c := range slices.Backward(m.coming) {
 		for j, w := range slices.Backward(written) {
-			isEqual := n.name(w.Name) == c.Name && canonical.Equal(w.Arguments, m.unhandled[i])
+			isEqual := n.name(w.Name) == c.Name && canonical.Equal(w.Arguments, m.originalArguments[i])
 			if all || isEqual {
 				m.coming[i].ID, written = w.ID, written[:j]
 				break
