@@ -2,6 +2,7 @@ package openai
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -13,41 +14,52 @@ import (
 // The id alone cannot tell, because some servers give all calls the same one. But if the model
 // repeats a call, both usually arrive in the same way, and the other calls with that id have no copy.
 func withoutEchoes(calls []*call) []*call {
-	type content struct{ id, name, arguments string }
-	streamed := map[content]*call{}
-	originals := map[*call]*call{} // by their copies
-	uncopied := map[content]int{}  // calls less copies; a gateway can send several copies of one
+	byID := map[string][]*call{}
 	for _, c := range calls {
-		key := content{c.id, c.name, inOneSpelling(c.arguments.String())}
+		if c.id != "" {
+			byID[c.id] = append(byID[c.id], c)
+		}
+	}
+	isEcho := map[*call]bool{}
+	for _, sameID := range byID {
+		for _, e := range echoesAmong(sameID) {
+			isEcho[e.copy] = true
+			if e.original.extra == nil { // a signature can come with the copy alone
+				e.original.extra = e.copy.extra
+			}
+		}
+	}
+	return slices.DeleteFunc(calls, func(c *call) bool { return isEcho[c] })
+}
+
+type echo struct{ original, copy *call }
+
+// echoesAmong returns the echoes among calls that have one id. It returns none unless each of the
+// other calls has a copy.
+func echoesAmong(calls []*call) []echo {
+	type content struct{ name, arguments string }
+	streamed := map[content]*call{}
+	missingCopies := map[content]int{} // negative if a gateway has sent several copies of one call
+	var echoes []echo
+	for _, c := range calls {
+		key := content{c.name, inOneSpelling(c.arguments.String())}
 		original := streamed[key]
-		if original != nil && c.id != "" && c.mayEcho(original) {
-			originals[c] = original
-			uncopied[key]--
+		if original != nil && c.mayEcho(original) {
+			echoes = append(echoes, echo{original: original, copy: c})
+			missingCopies[key]--
 			continue
 		}
-		uncopied[key]++
+		missingCopies[key]++
 		if !c.cameWhole() {
 			streamed[key] = c
 		}
 	}
-
-	lacksCopies := map[string]bool{} // by id
-	for key, n := range uncopied {
-		if n > 0 {
-			lacksCopies[key.id] = true
+	for _, missing := range missingCopies {
+		if missing > 0 {
+			return nil
 		}
 	}
-	var kept []*call
-	for _, c := range calls {
-		original := originals[c]
-		switch {
-		case original == nil || lacksCopies[c.id]:
-			kept = append(kept, c)
-		case original.extra == nil: // a signature can come with the copy alone
-			original.extra = c.extra
-		}
-	}
-	return kept
+	return echoes
 }
 
 // cameWhole reports whether the call has arguments, and its first piece had all of them.

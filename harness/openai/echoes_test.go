@@ -32,6 +32,7 @@ func TestAnEchoIsDroppedButARepeatIsNot(t *testing.T) {
 		"echo of a fraction":       {stream{pieces(0, "x", `{"sum":10.0}`), whole(1, "x", `{"sum":10}`)}, []string{`{"sum":10.0}`}},
 		"echoes at the end":        {stream{pieces(1, "y", b), pieces(0, "x", a), whole(0, "x", a), whole(1, "y", b)}, []string{a, b}},
 		"echo of the last call":    {stream{pieces(0, "x", a), pieces(1, "y", b), whole(2, "y", b)}, []string{a, b}},
+		"two echoes of one call":   {stream{pieces(0, "x", a), whole(1, "x", a), whole(2, "x", a)}, []string{a}},
 		"echoes of a repeat":       {stream{pieces(0, "x", a), whole(0, "x", a), pieces(1, "x", a), whole(1, "x", a)}, []string{a, a}},
 
 		"repeat with another ID":   {stream{pieces(0, "x", a), whole(1, "y", a)}, []string{a, a}},
