@@ -29,6 +29,10 @@ type receipt struct {
 	shifted bool // more parts were sent, but an edit has moved their lines since
 }
 
+// unknownLines stands for the number of a file's lines until the next read counts them. No parts can
+// cover that many, so the file does not count as read.
+const unknownLines = math.MaxInt
+
 // sentText is a part of a file without gaps. It ends before to.
 type sentText struct {
 	from, to textPosition
@@ -207,7 +211,7 @@ func (s *receipts) editUntouched(key, before, after string) {
 	defer s.mu.Unlock()
 	r := s.byKey[key]
 	if r == nil || r.version != before {
-		r = &receipt{lines: math.MaxInt} // none of its lines has arrived, however many there are
+		r = &receipt{lines: unknownLines}
 		s.put(key, r)
 	}
 	r.version, r.own = after, true
@@ -219,7 +223,7 @@ func (s *receipts) shiftLines(key string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if r := s.byKey[key]; r != nil && !r.isWholeFor(origin{}) {
-		r.lines = math.MaxInt
+		r.lines = unknownLines
 	}
 }
 
