@@ -8,6 +8,7 @@ import (
 	"os"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
 
@@ -47,4 +48,24 @@ func TestOnlyTheRightDeclarationPasses(t *testing.T) {
 	} {
 		require.Contains(t, failing.Report(t, func(t testing.TB) { check(t, rule) }), want)
 	}
+}
+
+func TestWorldsThatShareDataAreRefusedUntilTheAdviceIsFollowed(t *testing.T) {
+	wrongClaim := adapter.Config{Rules: rules.Rules{"redeem": rules.ReadsKey("coupon", "")}}
+	tools := func(used *atomic.Bool) (adapter.Config, []adapter.Tool, error) {
+		redeem := func(context.Context, json.RawMessage) (string, error) { return fmt.Sprint(used.Swap(true)), nil }
+		return wrongClaim, []adapter.Tool{{Name: "redeem", Run: redeem}}, nil
+	}
+	shared := new(atomic.Bool)
+	world := tooltest.World[*atomic.Bool]{
+		New:    func() (*atomic.Bool, error) { return shared, nil },
+		Digest: func(used *atomic.Bool) (string, error) { return fmt.Sprint(used.Load()), nil },
+	}
+	checkWorld := func(t testing.TB) { adaptertest.Check(t, world, tools) }
+
+	synctest.Test(t, func(t *testing.T) { // a change is not counted if a new second begins meanwhile
+		require.Contains(t, failing.Report(t, checkWorld), "Let World.New build all data anew")
+	})
+	world.New = func() (*atomic.Bool, error) { return new(atomic.Bool), nil }
+	require.Contains(t, failing.Report(t, checkWorld), "claims too little")
 }
