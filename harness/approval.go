@@ -41,10 +41,13 @@ func (a *Agent) Answer(ctx context.Context, questionID string, answer tool.Answe
 // [tool.Pipeline.SkipDependents] asks for the next approval only when the previous one has its answer.
 // With that setting, the calls that need one therefore still run one by one.
 //
-// A cancel or the deadline of ctx loses neither an external result nor the reason for a refusal. A
-// crash can: if the process dies before an answered call has had its turn, as when [Config.Limit]
-// holds it back, the call's result says only that it was interrupted, or did not run. An external
-// result is then lost. A reason reaches the model in a separate note, if the log has saved it.
+// If ctx is cancelled or reaches its deadline, no external result and no reason for a refusal is
+// lost: either the answers were taken, or their questions are still open. [Agent.Cancel] closes the
+// questions at any moment, so answers that were not taken by then do not reach the model.
+//
+// If the process dies before an answered call has had its turn, as when [Config.Limit] holds it
+// back, the call's result says only that it was interrupted, or did not run. An external result is
+// then lost. A reason reaches the model in a separate note, if the log has saved it.
 func (a *Agent) AnswerAll(ctx context.Context, answers map[string]tool.Answer) (string, error) {
 	if len(answers) == 0 {
 		return "", fmt.Errorf("no answer was given: %w", tool.ErrNoQuestion)
