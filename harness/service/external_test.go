@@ -226,3 +226,24 @@ func TestCancelKeepsTheReasonOfARefusalThatWaitsForAnotherAnswer(t *testing.T) {
 		assert.Equal(t, []string{"print 2"}, s.effects())
 	})
 }
+
+func TestAReviewDoesNotSeeARefusalThatCancelEnds(t *testing.T) {
+	for _, crashes := range []bool{false, true} {
+		inShop(t, func(t *testing.T, s *shop) {
+			s.pipeline.SkipDependents = true
+			s.pipeline.Review = func(context.Context, *tool.Invocation, tool.Result) (tool.Result, error) {
+				return tool.Result{}, assert.AnError
+			}
+			q := s.pause("refund 1, print 2")
+			_, err := s.process().Answer(t.Context(), "chat", q[1], tool.Answer{Text: "no paper"})
+			require.ErrorIs(t, err, tool.ErrPending)
+			if crashes {
+				_, err = s.diesAfter(1).Cancel(t.Context(), "chat")
+				require.Error(t, err)
+			}
+			m, err := s.process().Cancel(t.Context(), "chat")
+			require.NoError(t, err)
+			assert.Equal(t, "print was not run (no paper). Nothing was done.", m.Results[1].Text())
+		})
+	}
+}
