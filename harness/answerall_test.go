@@ -84,6 +84,31 @@ func TestAlwaysAllowsALaterCallThatHasNoAnswer(t *testing.T) {
 	})
 }
 
+func TestEarlierCallsMustBeRefusedNoLaterThanAlways(t *testing.T) {
+	for name, tt := range map[string]struct {
+		requests [][]int // the questions that each one answers
+		ran      []string
+	}{
+		"before":   {[][]int{{0}, {1}, {2}}, []string{"north: refund 3"}},
+		"together": {[][]int{{0, 1, 2}}, []string{"north: refund 3"}},
+		"too late": {[][]int{{2}, {0}, {1}}, []string{"north: refund 3", "north: refund 2"}},
+	} {
+		forEachHost(t, func(t *testing.T, s *shop, begin func() host) {
+			c, replies := begin(), []tool.Answer{tooMuch, tooMuch, always}
+			q := pausedAt(t, c, "refund 1, refund 2, refund 3")
+			for _, request := range tt.requests {
+				given := answers{}
+				for _, i := range request {
+					given[q[i]] = replies[i]
+				}
+				_ = c.answerAll(north, given)
+			}
+			assert.Equal(t, tt.ran, s.ran, name)
+			assert.Empty(t, c.questions(), name)
+		})
+	}
+}
+
 func TestWhatTheModelReadsAfterACrashWhileTheLimitHoldsBackAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, store := newShop(t), new(records)
@@ -217,6 +242,21 @@ func TestAnswersThatACancelKeepsFromBeingTakenCanComeAgain(t *testing.T) {
 		_, err = agent.AnswerAll(north, answers{q[1]: done})
 		assert.ErrorIs(t, err, errStop)
 		assert.Empty(t, c.questions(), "Cancel ends the turn at any moment")
+	})
+}
+
+func TestAnEarlyCancelOfAnAnswerReturnsItsCause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newShop(t)
+		s.options[1] = exec.Tenant(func(ctx context.Context) (string, error) { return "north", tenSeconds(ctx) })
+		c := hosts["Agent"](t, s).(*logged)
+		q := pausedAt(t, c, "refund 1")
+		agent := c.agent(north)
+		ctx, cancel := context.WithTimeoutCause(north, time.Second, errStop)
+		defer cancel()
+		_, err := agent.Answer(ctx, q[0], yes)
+		assert.ErrorIs(t, err, errStop)
+		assert.Equal(t, q, c.questions())
 	})
 }
 

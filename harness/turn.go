@@ -147,6 +147,9 @@ func (t *turn) run(first stepFunc) (answer string, err error) {
 	if err == errPaused || t.paused() {
 		paused, logErr := t.pause()
 		if paused {
+			if err != errPaused && t.ctx.Err() != nil { // cancelled before the answers were taken
+				err = t.cause(err)
+			}
 			return t.answer, cmp.Or(logErr, t.log.Sync(), t.wrongAnswer, err)
 		}
 	}
