@@ -2,6 +2,7 @@ package tooltest
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"pgregory.net/rapid"
@@ -27,6 +28,8 @@ const (
 type trail struct {
 	start, latest string
 	second        int64 // in which the world began
+
+	resetsInPlace bool // World.New has emptied a slice or a map that was nil at first
 }
 
 // follow moves the trail to a new world. It ends the test if that world has kept a change of the
@@ -35,11 +38,12 @@ func (tr *trail) follow(w *instance) {
 	w.t.Helper()
 	second := time.Now().Unix()
 	start := w.state()
+	tr.resetsInPlace = tr.resetsInPlace || tr.wasEmptiedFor(start)
 	if tr.isLeftOverIn(start) && w.alwaysShows(start) {
 		w.t.Fatalf("%sleft over (- at the start of the previous world, + in the new one):\n%s",
 			sharedData, listChanges(tr.start, start))
 	}
-	*tr = trail{start: start, latest: start, second: second}
+	tr.start, tr.latest, tr.second = start, start, second
 	w.trail = tr
 }
 
@@ -50,8 +54,31 @@ func (tr *trail) note(state string) {
 	}
 }
 
+// wasEmptiedFor reports whether a new world has an empty slice or map in place of a nil one, and no
+// call has left it so. That is the trace of a reset such as s = s[:0].
+func (tr *trail) wasEmptiedFor(state string) bool {
+	if !differOnlyInNil(tr.start, state) {
+		return false
+	}
+	byCalls := diff(tr.start, tr.latest)
+	return slices.ContainsFunc(diff(tr.start, state), func(c change) bool {
+		isSame := func(other change) bool { return other.path == c.path && other.after == c.after }
+		return !slices.ContainsFunc(byCalls, isSame)
+	})
+}
+
+// emptyAsNil gives nil and empty one spelling, in JSON and in the format %#v.
+var emptyAsNil = strings.NewReplacer("[]", "null", "{}", "null", `""`, "null", "(nil)", "null")
+
+func differOnlyInNil(a, b string) bool {
+	return a != b && emptyAsNil.Replace(a) == emptyAsNil.Replace(b)
+}
+
 // isLeftOverIn reports whether a state has some of the changes that calls have made along the trail.
 func (tr *trail) isLeftOverIn(state string) bool {
+	if tr.resetsInPlace && differOnlyInNil(tr.start, state) {
+		return false
+	}
 	switch state {
 	case tr.start:
 		return false

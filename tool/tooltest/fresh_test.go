@@ -96,6 +96,14 @@ func TestWhatCountsAsLeftOver(t *testing.T) {
 		{"a weekend", "b weekend", "a", false},
 		{"a Monday", "b Monday", "a Tuesday", false},
 		{`{"count":1,"day":1}`, `{"count":2,"day":1}`, `{"count":1,"day":2}`, false},
+		{`{"sent":null}`, `{"sent":["a"]}`, `{"sent":[]}`, false},
+		{`{"bytes":null}`, `{"bytes":"YQ=="}`, `{"bytes":""}`, false},
+		{`{"to":null,"cc":null}`, `{"to":{"a":1},"cc":{}}`, `{"to":{},"cc":{}}`, false},
+		{`[]string(nil)`, `[]string{"a"}`, `[]string{}`, false},
+		{`{"sent":null,"n":0}`, `{"sent":["a"],"n":1}`, `{"sent":[],"n":1}`, true},
+		{`{"cart":null,"n":0}`, `{"cart":[],"n":1}`, `{"cart":[],"n":0}`, true},
+		{`{"lock":null,"n":0}`, `{"n":1}`, `{"n":0}`, true},
+		{"map[a:<nil>] 0", "map[] 1", "map[] 0", true},
 	} {
 		fresh := tt.start
 		world := tooltest.World[*string]{
@@ -111,6 +119,36 @@ func TestWhatCountsAsLeftOver(t *testing.T) {
 			return []*tool.Tool{change}, err
 		})
 		assert.Equal(t, tt.isLeftOver, report != "", "%+v: %s", tt, report)
+	}
+}
+
+func TestAFakeThatIsResetInPlaceIsNotTakenForSharedData(t *testing.T) {
+	type mailer struct {
+		Sent    []string
+		Flushes int
+	}
+	for _, counts := range []bool{false, true} { // the reset forgets the counter
+		fake := new(mailer)
+		world := tooltest.World[*mailer]{
+			New:      func() (*mailer, error) { fake.Sent = fake.Sent[:0]; return fake, nil },
+			Digest:   func(m *mailer) (string, error) { return fmt.Sprintf("%#v", *m), nil },
+			Examples: []tool.Call{{Name: "send"}, {Name: "flush"}},
+		}
+		report := explorationOf(t, world, func(m *mailer) ([]*tool.Tool, error) {
+			send, _ := newTool("send", free, func(*notes, struct{}) string {
+				m.Sent = append(m.Sent, "a")
+				return "done"
+			})(nil)
+			flush, err := newTool("flush", free, func(*notes, struct{}) string {
+				m.Sent = nil
+				if counts {
+					m.Flushes++
+				}
+				return "done"
+			})(nil)
+			return []*tool.Tool{send, flush}, err
+		})
+		assert.Equal(t, counts, report != "", report)
 	}
 }
 
