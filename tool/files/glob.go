@@ -23,7 +23,12 @@ type globValue struct {
 	More    bool     `json:"more,omitempty"`    // there are more paths
 	Skipped int      `json:"skipped,omitempty"` // directories that are not readable
 	Notes   []string `json:"notes,omitempty"`   // why something may be missing
+
+	LeftOut string `json:"leftOut,omitempty" jsonschema:"set if more than 1000 paths match: you get only the first 1000"`
 }
+
+const pathsLeftOut = "The paths after the first 1000 are missing. To get all, search in parts, " +
+	"with a narrower path or pattern, until no result has leftOut."
 
 func (v globValue) text() string {
 	text := found(v.Path, count(len(v.Paths), "path"), v.More, v.Skipped) + remarks(v.Notes)
@@ -56,6 +61,7 @@ func (w *workspace) glob(ctx context.Context, in *globArgs) (v globValue, err er
 	v = globValue{Path: in.at.Rel, Paths: []string{}}
 	add := func(n node) error {
 		if len(v.Paths) == maxEntries {
+			v.LeftOut = pathsLeftOut
 			return errEnough
 		}
 		if n.mode.IsDir() {

@@ -30,12 +30,17 @@ type grepValue struct {
 	More    bool     `json:"more,omitempty"`    // there are more matches
 	Skipped int      `json:"skipped,omitempty"` // files and directories that are not text, too large or not readable
 	Notes   []string `json:"notes,omitempty"`   // why something may be missing
+
+	LeftOut string `json:"leftOut,omitempty" jsonschema:"set if more than 200 lines match: you get only the first 200"`
 }
+
+const matchesLeftOut = "The matching lines after the first 200 are missing. To get all, search in parts, " +
+	"with a narrower path or glob, until no result has leftOut. If one file has that many, read it."
 
 type match struct {
 	Path string `json:"path"`
 	Line int    `json:"line"`
-	Text string `json:"text"`
+	Text string `json:"text" jsonschema:"the line, or only 400 bytes of a longer one"`
 }
 
 func (v grepValue) text() string {
@@ -63,6 +68,9 @@ func (w *workspace) grep(ctx context.Context, in *grepArgs) (v grepValue, err er
 	v = grepValue{
 		Path: in.at.Rel, Matches: append([]match{}, all.matches[:min(len(all.matches), maxMatches)]...),
 		More: all.full(), Skipped: all.skipped, Notes: all.notes,
+	}
+	if v.More {
+		v.LeftOut = matchesLeftOut
 	}
 	if len(v.Matches) == 0 {
 		v.Notes = append(v.Notes, all.ignored.notes()...)

@@ -18,7 +18,12 @@ type listValue struct {
 	Path    string  `json:"path"`
 	Entries []entry `json:"entries"`
 	More    int     `json:"more,omitempty"` // entries that are left out
+
+	LeftOut string `json:"leftOut,omitempty" jsonschema:"set if there are more than 1000 entries: you get only the first 1000"`
 }
+
+const entriesLeftOut = "The entries after the first 1000 are missing. To get all, call glob with this path, " +
+	"ignored: true, and patterns that divide the names, such as [a-m]* and [!a-m]*, until no result has leftOut."
 
 type entry struct {
 	Name   string `json:"name"`
@@ -58,6 +63,9 @@ func (w *workspace) list(ctx context.Context, in *listArgs) (v listValue, err er
 		return v, fail(p.Rel, err)
 	}
 	v = listValue{Path: p.Rel, Entries: []entry{}, More: max(0, len(entries)-maxEntries)}
+	if v.More > 0 {
+		v.LeftOut = entriesLeftOut
+	}
 	for _, e := range entries[:len(entries)-v.More] {
 		if err := ctx.Err(); err != nil {
 			return v, err

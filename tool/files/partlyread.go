@@ -20,13 +20,13 @@ func (w *workspace) mustNotBePartlyRead(ctx context.Context, write origin, p key
 	}
 
 	// An edit since the last read can have moved the gap, so the advice must fit the present text.
-	now := ruler{line: gap.line}
+	var now ruler
 	_, _, _ = w.scan(ctx, p, &now) // if this fails, the advised read will tell the model why
 	from := fmt.Sprintf("offset %d", gap.line)
 	switch {
 	case now.lines != expectedLines: // the next read will discard the earlier pages
 		from = "offset 1"
-	case gap.column > 1 && int64(gap.column) <= now.width:
+	case gap.column > 1:
 		from += fmt.Sprintf(", column %d", gap.column)
 	}
 	removal := ""
@@ -38,11 +38,8 @@ func (w *workspace) mustNotBePartlyRead(ctx context.Context, write origin, p key
 		"use edit, or first read on from %s; write again when you have seen all of it%s", from, removal)
 }
 
-// A ruler is an io.Writer that measures a text, and one of its lines, without keeping them.
+// A ruler is an io.Writer that measures a text without keeping it.
 type ruler struct {
-	line  int   // whose width is wanted
-	width int64 // in bytes, with the line's end
-
 	size   int64
 	lines  int
 	inLine bool // the last line has not ended
@@ -52,9 +49,6 @@ func (r *ruler) Write(data []byte) (int, error) {
 	for part := range bytes.Lines(data) {
 		if !r.inLine {
 			r.lines++
-		}
-		if r.lines == r.line {
-			r.width += int64(len(part))
 		}
 		r.inLine = part[len(part)-1] != '\n'
 	}

@@ -1,6 +1,7 @@
 package files
 
 import (
+	"context"
 	"fmt"
 	"regexp"
 	"slices"
@@ -12,6 +13,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"pgregory.net/rapid"
 
+	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
 
@@ -134,11 +137,63 @@ func TestAnEditThatMovesNoLineCostsNoPage(t *testing.T) {
 	long := strings.Repeat("x", 50_000) // more than one buffer
 	w := newWorld(t, "a = one\n"+long+"\n"+strings.ToUpper(long))
 	w.protectNow()
-	w.do("read", "path", "a")
+	w.do("read", "path", "a", "limit", 1)
 	ok[writeValue](w, "edit", "path", "a", "old", "one", "new", "1")
-	assert.Contains(t, w.fails("write", "path", "a", "content", "x"), "from offset 2, column 4097;")
-	ok[writeValue](w, "edit", "path", "a", "old", long, "new", long[:maxLine-1])
 	assert.Contains(t, w.fails("write", "path", "a", "content", "x"), "from offset 2;")
+}
+
+func TestAnEditOfACutLineDoesNotCountUnreadBytesAsSeen(t *testing.T) {
+	start, rest := call("read", "path", "a"), call("read", "path", "a", "column", maxLine+1)
+	shorten := call("edit", "path", "a", "old", "start", "new", "")
+	lengthen := call("edit", "path", "a", "old", "start", "new", "restart")
+	for name, tt := range map[string]struct {
+		calls   []tool.Call
+		refused bool
+	}{
+		"shortened after its start": {[]tool.Call{start, shorten, rest}, true},
+		"lengthened after its rest": {[]tool.Call{rest, lengthen, start}, true},
+		"edited after all of it":    {[]tool.Call{start, rest, shorten}, false},
+	} {
+		for _, restarts := range []bool{false, true} {
+			w := newWorld(t, "a = start"+strings.Repeat("x", 7000))
+			w.protectNow()
+			results := w.run(tt.calls)
+			if restarts {
+				ws := w.protectNow()
+				for i, c := range tt.calls {
+					ws.Restore(c, results[i])
+				}
+			}
+			result := w.do("write", "path", "a", "content", "x")
+			assert.Equal(t, tt.refused, result.IsError, name)
+			w.readOn("a", result.Text())
+			ok[writeValue](w, "write", "path", "a", "content", "x")
+		}
+	}
+}
+
+func TestALineThatABudgetCutsAfterAnEditMustBeReadAgain(t *testing.T) {
+	w := newWorld(t, "a = start"+strings.Repeat("x", 3000))
+	w.protectNow()
+	edited := make(chan struct{})
+	holdBackCommits := func(next tool.Handler) tool.Handler {
+		return func(ctx context.Context, c *tool.Invocation) (tool.Result, error) {
+			switch c.Index {
+			case 0:
+				<-edited
+			case 2:
+				defer close(edited)
+			}
+			return next(ctx, c)
+		}
+	}
+	p := &tool.Pipeline{Budget: tool.Budget{Result: 1000}, Middleware: []tool.Middleware{holdBackCommits}}
+	results, err := p.Run(t.Context(), w.tools, []tool.Call{
+		call("read", "path", "b"), call("read", "path", "a"), call("edit", "path", "a", "old", "start", "new", ""),
+	}, exec.Admit(plan.NewKeyed))
+	assert.NoError(t, err)
+	w.readOn("a", results[1].Text())
+	assert.Contains(t, w.fails("write", "path", "a", "content", "x"), "from offset 1;")
 }
 
 var placeToReadOn = regexp.MustCompile(`^.*?offset (\d+)(?:, column (\d+))?`)

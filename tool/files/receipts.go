@@ -26,7 +26,7 @@ type receipt struct {
 	parts   []sentText // sorted by their starts
 
 	own     bool // in this session, only these tools have changed the file
-	shifted bool // more parts were sent, but an edit has moved their lines since
+	shifted bool // more parts were sent, but an edit may have moved their text since
 }
 
 // unknownLines stands for the number of a file's lines until the next read counts them. No parts can
@@ -38,6 +38,9 @@ type sentText struct {
 	from, to textPosition
 	read     origin // empty: it has arrived
 }
+
+// cutsLine reports whether the part begins or ends within a line.
+func (t sentText) cutsLine() bool { return t.from.column > 1 || t.to.column > 1 }
 
 type textPosition struct{ line, column int }
 
@@ -193,6 +196,10 @@ func (s *receipts) shorten(key string, shown readValue, read origin) {
 	if slices.ContainsFunc(r.parts, isOfRead) {
 		r.parts = slices.DeleteFunc(r.parts, isOfRead)
 		r.add(shown, read)
+		// An edit can run before the read is committed, so shift has not known of this cut.
+		if len(shown.Long) > 0 && shown.Version != r.version {
+			r.lines = unknownLines
+		}
 	}
 }
 
@@ -217,12 +224,17 @@ func (s *receipts) editUntouched(key, before, after string) {
 	r.version, r.own = after, true
 }
 
-// shiftLines makes the next read discard the pages of a partly read file. That read could not tell
-// by itself that lines have moved, because a second edit can restore their number.
-func (s *receipts) shiftLines(key string) {
+// shift makes the next read discard the pages of a partly read file, if an edit may have moved
+// unseen text into them. In a line that was cut, any edit may. That read could not tell by itself,
+// not even that lines have moved, because a second edit can restore their number.
+func (s *receipts) shift(key string, movesLines bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if r := s.byKey[key]; r != nil && !r.isWholeFor(origin{}) {
+	r := s.byKey[key]
+	if r == nil || r.isWholeFor(origin{}) {
+		return
+	}
+	if movesLines || slices.ContainsFunc(r.parts, sentText.cutsLine) {
 		r.lines = unknownLines
 	}
 }

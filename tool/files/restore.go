@@ -87,9 +87,7 @@ func (w *workspace) restoreWrite(call tool.Call, result tool.Result) {
 	} else if err := json.Unmarshal([]byte(call.Arguments), &in); err == nil && !v.Unseen {
 		w.received.edit(p.Key, w.known(in.Version, p), v.Version)
 	}
-	if movesLines(in.Old, in.New) {
-		w.received.shiftLines(p.Key)
-	}
+	w.received.shift(p.Key, movesLines(in.Old, in.New))
 	w.seen.Store(p.Key, v.Version)
 }
 

@@ -18,9 +18,9 @@ import (
 // time at which the session began, also after a restart, and see [Workspace.Restore].
 //
 // An older file needs no read. But once the model has received only a part of it, such as its first
-// page, a write fails until the model has read all of it. After an edit that adds or removes lines,
-// it must then begin again. A removal of such a file or a move over it is still allowed, and
-// [ConfirmSeen] is not asked about it.
+// page, a write fails until the model has read all of it. It must begin again after an edit that
+// adds or removes lines, and after any edit if one of its pages had only a part of a line. A removal
+// of such a file or a move over it is still allowed, and [ConfirmSeen] is not asked about it.
 //
 // A read in the same message does not count, because the model has not yet got its result. Neither
 // does cat in a shell, or naming the version. A program's read counts for the calls that the

@@ -14,6 +14,7 @@ import (
 
 	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/internal/charset"
+	"github.com/keywave-go/keywave/tool/internal/clip"
 	"github.com/keywave-go/keywave/tool/keys"
 )
 
@@ -93,6 +94,9 @@ func (in *writeArgs) draft(ctx context.Context, w *workspace, p keys.Path) (draf
 	if data, err := w.load(ctx, p.Rel); err == nil {
 		d.before = data
 	}
+	if w.replacesWithGap(p, d.before, in.Content) {
+		return d, errGap
+	}
 	if charset.Binary(d.before) {
 		d.after = []byte(in.Content)
 		return d, ctx.Err()
@@ -120,6 +124,22 @@ func (in *writeArgs) draft(ctx context.Context, w *workspace, p keys.Path) (draf
 	return d, cmp.Or(ctx.Err(), mustFit(int64(len(d.after)), maxFile))
 }
 
+var errGap = errors.New("the content lacks its middle, where it has the mark [… N bytes …]: " +
+	"redirect the command's output to a new file in the root, read that, and delete it with rm; " +
+	"if you do want the mark, add it with edit")
+
+// replacesWithGap reports whether a write would put a cut output in place of a whole file. A program
+// does not notice the mark. before is nil if the file cannot be loaded.
+func (w *workspace) replacesWithGap(p keys.Path, before []byte, content string) bool {
+	if !clip.HasGap(content) {
+		return false
+	}
+	file, _ := w.replaceable(p.Rel) // replace reports an error
+	hasData := file != nil && file.Mode().IsRegular() && file.Size() > 0
+	old, _ := charset.Detect(before).Decode(before)
+	return hasData && !clip.HasGap(old)
+}
+
 // apply makes the change of a write or an edit.
 func (w *workspace) apply(ctx context.Context, at place, in drafter) (v writeValue, err error) {
 	p, err := w.claimed(at)
@@ -143,9 +163,7 @@ func (w *workspace) apply(ctx context.Context, at place, in drafter) (v writeVal
 	default:
 		w.received.editUntouched(p.Key, d.known, v.Version)
 	}
-	if d.movesLines {
-		w.received.shiftLines(p.Key)
-	}
+	w.received.shift(p.Key, d.movesLines)
 	return v, nil
 }
 

@@ -29,7 +29,8 @@
 //
 //	{"output": "FAIL\n", "exitCode": 1}
 //
-// which also has "timedOut" or "killedBackground" if they are true. If a command is cancelled, the
+// which also has "timedOut" or "killedBackground" if they are true. If the output is longer than
+// 32 KiB, "leftOut" has a text that says how to get all of it. If a command is cancelled, the
 // error contains its output so far. If a command or its background jobs were killed, the call
 // counts as failed for [tool.Pipeline.SkipDependents].
 //

@@ -19,9 +19,15 @@ type output struct {
 	ExitCode         int    `json:"exitCode"`
 	TimedOut         bool   `json:"timedOut,omitempty"`
 	KilledBackground bool   `json:"killedBackground,omitempty"`
+	LeftOut          string `json:"leftOut,omitempty" jsonschema:"set if the command prints more than 32 KiB: you get only a part"`
 
 	condensed string // what the model reads in place of Output, if that differs
 }
+
+// outputLeftOut names the directory and rm, because the file tools cannot read outside their root,
+// and can refuse to remove what a command has made.
+const outputLeftOut = "An output was longer than 32 KiB, so a part of it is missing. If you need all of it, " +
+	"redirect it to a new file in the working directory, read that with the tool read, and delete it with the command rm."
 
 // add adds text to the end of the output.
 func (out *output) add(text string) {
@@ -70,6 +76,9 @@ func (c *capture) excerpt() excerpt {
 
 // maxEnd is how many bytes a result has of each end of the output.
 const maxEnd = 16 << 10
+
+// isTooLong reports whether a result cannot hold all that was printed.
+func (c *capture) isTooLong() bool { return c.excerpt().size() > 2*maxEnd }
 
 // maxHidden is how many bytes of colour codes and frames can stay in the model's text. A few cost
 // little, and can be what the model is looking for.

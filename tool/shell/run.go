@@ -45,6 +45,9 @@ func run(ctx context.Context, bash, dir, command string, o options) (output, err
 	killed := unwatch()
 	stop()
 	out.Output, out.condensed = text.result()
+	if text.isTooLong() {
+		out.LeftOut = outputLeftOut
+	}
 	soFar := cmp.Or(out.condensed, out.Output)
 	var exit *osexec.ExitError
 	switch {

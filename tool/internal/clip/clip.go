@@ -3,12 +3,19 @@ package clip
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 )
 
 // Gap returns the mark that stands for omitted bytes.
 func Gap(omitted int) string { return fmt.Sprintf("\n[… %d bytes …]\n", omitted) }
+
+var gap = regexp.MustCompile(`(?m)\[… \d+ bytes …\]\r?$`)
+
+// HasGap reports whether a line of a text ends with the mark of a [Gap]. That finds the mark in an
+// indented output too, but not in a sentence that mentions it.
+func HasGap(text string) bool { return gap.MatchString(text) }
 
 // Join joins the two ends of a text with a [Gap], and returns how many of their bytes it has kept.
 // A character that was cut in two counts as omitted.
