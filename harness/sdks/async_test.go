@@ -229,6 +229,7 @@ func TestWhatTheUserWritesGoesOutWithTheNextRequest(t *testing.T) {
 		}
 		write()
 		interrupted := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			synctest.Wait() // a call that outlasted all requests would need one more for its result
 			model.ServeHTTP(w, r)
 			require.Regexp(t, fmt.Sprintf("(?s)first %d.*second %[1]d", requests), model.Text())
 			requests++
