@@ -1,6 +1,8 @@
 package js_test
 
 import (
+	"os"
+	"os/exec"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -59,5 +61,51 @@ func TestErrors(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, codemode.Exception, o.Failure, source)
 		require.Equal(t, want, o.Message, source)
+	}
+}
+
+func TestAValueIsRightOrThrows(t *testing.T) {
+	for expression, want := range map[string]string{
+		`btoa(12345) + btoa(undefined) + btoa("\0\xff")`: "MTIzNDU=dW5kZWZpbmVkAP8=",
+		`btoa("\u0100")`: "InvalidCharacterError",
+		`btoa()`:         "TypeError",
+
+		`date.toLocaleString()`:                                     "04/05/2027, 02:30:00 AM",
+		`date.toLocaleString("en-US", {timeZone: "Etc/UTC"})`:       "04/05/2027, 02:30:00 AM",
+		`date.toLocaleDateString(["en-us", "de"])`:                  "04/05/2027",
+		`date.toLocaleDateString([], {})`:                           "04/05/2027",
+		`date.toLocaleDateString("default")`:                        "04/05/2027",
+		`date.toLocaleTimeString("de-DE")`:                          "02:30:00 AM",
+		`new Date(NaN).toLocaleString("en", {timeZone: "UTC"})`:     "Invalid Date",
+		`date.toLocaleTimeString("en-US", {timeZone: "Etc/GMT+4"})`: "RangeError",
+		`date.toLocaleDateString(undefined, {timeZone: "+00:30"})`:  "RangeError",
+		`date.toLocaleDateString("en-GB")`:                          "RangeError",
+		`date.toLocaleString(["de", "en-US"])`:                      "RangeError",
+	} {
+		source := `const date = new Date("2027-04-05T02:30Z"); try { return ` + expression + ` } catch (e) { return e.name }`
+		o, err := js.New().Run(t.Context(), source, codemode.Bindings{}, codemode.Limits{})
+		require.NoError(t, err)
+		require.Equal(t, `"`+want+`"`, string(o.Value), expression)
+	}
+}
+
+func TestAHostInAnotherTimeZone(t *testing.T) {
+	const zone = "EST5"
+	if os.Getenv("TZ") != zone { // the engine reads the environment only once
+		executable, err := os.Executable()
+		require.NoError(t, err)
+		cmd := exec.Command(executable, "-test.run=^"+t.Name()+"$")
+		cmd.Env = append(os.Environ(), "TZ="+zone)
+		out, err := cmd.CombinedOutput()
+		require.NoError(t, err, string(out))
+		return
+	}
+	const source = `return [undefined, "UTC"].map(timeZone => new Date("2027-04-05T02:30Z").toLocaleString("en", {timeZone}))`
+	for local, runtime := range map[string]codemode.Runtime{
+		"04/05/2027, 02:30:00 AM": js.New(), "04/04/2027, 09:30:00 PM": js.NewInProcess(),
+	} {
+		o, err := runtime.Run(t.Context(), source, codemode.Bindings{}, codemode.Limits{})
+		require.NoError(t, err)
+		require.Equal(t, `["`+local+`","04/05/2027, 02:30:00 AM"]`, string(o.Value))
 	}
 }

@@ -28,17 +28,26 @@
 // and:
 //
 //   - tools, with a function for each tool, and ToolCallError, with which a call fails;
-//   - console, setTimeout, setInterval, queueMicrotask, atob and btoa.
+//   - console, setTimeout, setInterval, queueMicrotask, atob, and btoa, which takes only Latin-1.
 //
 // There is no file, network, process or module, and no eval. Each program has an engine of its own, so that one that
 // overwrites a built-in function harms only itself. A program ends when its function returns. It fails if nothing can
 // wake it any more.
+//
+// # Time zones and locales
+//
+// A program's local time is UTC with [New], and that of the host with [NewInProcess]. The methods
+// toLocaleString, toLocaleDateString and toLocaleTimeString of a Date have one fixed American format.
+// They throw if their options name a time zone other than UTC, and the first two also throw for a locale
+// other than en-US. Their other options are ignored, as are the locales and options of numbers and of
+// localeCompare.
 //
 // # Values
 //
 // The arguments of a call become JSON that loses nothing. A property that is undefined is left out. Whatever else JSON
 // would drop or change fails that one call, with the place in the message: a function, NaN, a Map, a promise. An integer
 // beyond 2^53 is a BigInt in the results of calls, and must be one in arguments, because a number would be rounded.
+// JSON.parse is the standard one, and rounds such an integer unless a reviver uses its source text.
 //
 // A returned value never fails by its type. What JSON cannot hold is described: a Map as pairs, an error by its name and
 // message, a function as "[function name]", a cycle as "[circular]".

@@ -13,6 +13,37 @@
   hide(BigInt.prototype, "toJSON", function toJSON() { return rawJSON(String(this)); });
   const exact = (key, value, { source }) =>
     isInteger(value) && !isSafeInteger(value) && /^-?\d+$/.test(source) ? BigInt(source) : value;
+  const useExactDigits = "pass a BigInt of the original digits, never of this number. Write 123n, or parse with " +
+    "JSON.parse(text, (key, value, {source}) => /^-?\\d{16,}$/.test(source) ? BigInt(source) : value)";
+
+  // The engine ignores the arguments of these methods, so it would print another hour, or swap day and month.
+  for (const name of ["toLocaleString", "toLocaleDateString", "toLocaleTimeString"]) {
+    const format = Date.prototype[name], printsDate = name !== "toLocaleTimeString";
+    hide(Date.prototype, name, function (locales, options) {
+      const zone = options?.timeZone, locale = isArray(locales) ? locales[0] : locales;
+      if (zone && !/^((Etc\/)?(UTC|GMT([+-]?0)?)|[+-]00(:?00)?)$/i.test(zone)) {
+        throw new RangeError(`the time zone ${zone} is not available: find its offset from UTC on that day, ` +
+          "with any summer time, and use new Date(date.getTime() + hours * 3600e3).toISOString().slice(0, 16)");
+      }
+      if (printsDate && locale && !/^(default|en|en-US(-.+)?)$/i.test(locale)) {
+        throw new RangeError(`the locale ${locale} is not available: build the text from ` +
+          "date.getUTCDate(), date.getUTCMonth() + 1 and date.getUTCFullYear(), or use date.toISOString()");
+      }
+      if (!zone || !this.getTimezoneOffset()) return format.call(this);
+      // In the host's process, local time need not be UTC. Without its Z, the text is read as local.
+      return format.call(new Date(this.toISOString().replace("Z", "")));
+    });
+  }
+
+  const btoa = (...values) => {
+    if (values.length === 0) throw new TypeError("btoa needs a text");
+    const text = `${values[0]}`;
+    if (/[^\0-\xff]/.test(text)) {
+      const error = new Error("btoa takes only Latin-1: to encode UTF-8, use btoa(unescape(encodeURIComponent(text)))");
+      throw hide(error, "name", "InvalidCharacterError");
+    }
+    return Uint8Array.from(text, (c) => c.charCodeAt(0)).toBase64();
+  };
 
   // argumentsOf returns the arguments of a call as JSON. A property that is undefined is left out. Everything else that
   // JSON.stringify would drop or change is an error that names its place.
@@ -37,7 +68,7 @@
         case "number":
           if (!isFinite(given)) refuse(this, key, `is ${given}, which JSON cannot hold`);
           if (isInteger(given) && !isSafeInteger(given)) {
-            refuse(this, key, `is ${given}, but numbers beyond 2^53 are rounded: pass a BigInt, such as ${2n ** 60n}n`);
+            refuse(this, key, `is ${given}, but numbers beyond 2^53 are rounded: ${useExactDigits}`);
           }
           return value;
         case "object":
@@ -158,7 +189,7 @@
     clearTimeout: clearTimer, clearInterval: clearTimer,
     queueMicrotask: (f) => { Promise.resolve().then(f); },
     atob: (text) => Array.from(Uint8Array.fromBase64(text), (c) => String.fromCharCode(c)).join(""),
-    btoa: (text) => Uint8Array.from(text, (c) => c.charCodeAt(0)).toBase64(),
+    btoa,
   })) hide(globalThis, name, value);
   Object.defineProperty(globalThis, "tools", { value: tools, enumerable: true });
 
