@@ -243,7 +243,7 @@ func TestC5Calls(t *testing.T) {
 		const results: string[] = [];
 		for (let i = 0; i < 201; i++) results.push(await tools.read({path: "" + i}).catch(e => e.message));
 		return results[0] + " " + results[199] + " " + results[200]`)
-	assert.Equal(t, "0 199 read was not called: the program has made 200 calls, and can make no more", r.Text())
+	assert.Regexp(t, "^0 199 read was not called: the program has made 200 calls, and can make no more\n", r.Text())
 }
 
 func TestC5LargeResult(t *testing.T) {

@@ -27,4 +27,32 @@
 // how many of the calls have run. The files and notes of the calls, such as images, become part of the result.
 // If the program also logs or returns such a file in base64, a short note stands in its place. If
 // the files make the returned value too long, a note replaces the whole value.
+//
+// Notices at the end tell the model about work that may be incomplete. They do not make the result
+// an error, because the model would then repeat what was done. They report
+//
+//   - results that a tool has cut;
+//   - the number of calls beyond [Limits.Calls], even if the program has caught their errors;
+//   - successful calls whose results had not reached the program when it returned;
+//   - errors that the program has not handled;
+//   - a program that has made no call, and has logged and returned nothing.
+//
+// Other errors that a program catches are not reported.
+//
+// # Tools that cut their results
+//
+// If your tool returns only a part of what was asked for, say so in a string member named leftOut, at
+// the top level of its value. Name the limit in the member's description, which the model reads
+// before it writes a program:
+//
+//	type orders struct {
+//		IDs     []int  `json:"ids"`
+//		LeftOut string `json:"leftOut,omitempty" jsonschema:"set if there are more than 100 orders"`
+//	}
+//
+// The text should say what is missing and how to get it, such as "There are more than these 100
+// orders. Pass offset to get the next ones." The model gets each text of a tool once, even if the
+// program ignores it or fails. Keep the text the same from call to call: the notice has room for 8
+// texts of 300 bytes, and only counts the others. A review that changes the content of a result but
+// not its value drops the value, and this notice with it.
 package codemode

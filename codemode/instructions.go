@@ -14,10 +14,12 @@ func (v *view) describe(tools []*tool.Tool) string {
 		"Runs a program that calls tools, and shows what it logs and returns. " +
 			"The results of the calls are not shown, unless the program logs or returns them.\n",
 		"- `code` is the body of an async function in " + v.runtime.Language() + ": it may use await and return. " +
-			"It can reach the language and the tools, but no files, no network, and no modules.",
+			"It can reach the language and the tools, but no files, no network, and no modules. " +
+			"Do not rely on locales or time zones: format and sort dates, numbers and names yourself.",
 		"- Each tool is a function of the object `tools`: `const r = await tools.name({...})`. " +
 			"It takes one object, and its promise resolves with what the tool returns: a string, or JSON. " +
 			"An integer beyond 2^53, such as a long id, is a BigInt. " +
+			"A result of type unknown can be JSON in a string, where JSON.parse rounds such integers. " +
 			"A name that is no identifier goes in brackets: `tools[\"a-b\"]({...})`.",
 		"- The promise of a call that fails, is not allowed, or has invalid arguments, rejects with an error that has a message. " +
 			"A program that does not catch it fails. The effects of its other calls stay.",

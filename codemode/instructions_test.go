@@ -48,6 +48,17 @@ var sentences = []struct {
 		assert.Equal(t, `{"id":1234567890123456789}`, run(`return await tools.id({id: (await tools.id()).id})`))
 		assert.Contains(t, run(`return await tools.id({id: 1234567890123456789})`), "pass a BigInt")
 	}},
+	{"A result of type unknown can be JSON in a string, where JSON.parse rounds such integers.", func(t *testing.T, _ *journal, _ func(string) string) {
+		text := newTool(t, tool.Spec[file, tool.Result]{Name: "text", Run: func(context.Context, file) (tool.Result, error) {
+			return tool.Text("[9007199254740993]"), nil
+		}})
+		assert.Contains(t, newView(t, newSet(t, text), codemode.Options{}).List()[0].Description, "Promise<unknown>")
+		r := run(t, new(tool.Pipeline), newSet(t, text), codemode.Options{}, `return JSON.parse(await tools.text())`)
+		assert.Equal(t, "[9007199254740992]", r.Text())
+	}},
+	{"Do not rely on locales or time zones: format and sort dates, numbers and names yourself.", func(t *testing.T, _ *journal, run func(string) string) {
+		assert.Equal(t, "1234.5", run(`return (1234.5).toLocaleString("de-DE")`))
+	}},
 	{"A name that is no identifier goes in brackets: `tools[\"a-b\"]({...})`.", func(t *testing.T, _ *journal, run func(string) string) {
 		assert.Equal(t, "dashed", run(`return await tools["a-b"]({path: "dashed"})`))
 	}},
@@ -91,7 +102,7 @@ var sentences = []struct {
 		assert.Equal(t, "Logs:\none 2\n[warn] three", run(`console.log("one", 2); console.warn("three")`))
 	}},
 	{"A program can make 200 calls. The next ones fail, and the program goes on.", func(t *testing.T, _ *journal, run func(string) string) {
-		assert.Equal(t, "200", run(`let n = 0; try { for (;;) { await tools.id(); n++ } } catch { return n }`))
+		assert.Regexp(t, "^200\nThe program reached its limit", run(`let n = 0; try { for (;;) { await tools.id(); n++ } } catch { return n }`))
 	}},
 	{"It can log 256 KiB and return 256 KiB.", func(t *testing.T, _ *journal, run func(string) string) {
 		text := run(`for (let i = 0; i < 257; i++) console.log("x".repeat(1024))`)

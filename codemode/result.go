@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/keywave-go/keywave/tool"
@@ -56,12 +55,8 @@ func (r *run) withoutFiles(text string) string {
 
 var base64Run = regexp.MustCompile(`[A-Za-z0-9+/]{64,}=*`)
 
-// Bounds of what the model reads about failures, in bytes.
-const (
-	maxFailure  = 16 << 10
-	maxUnseen   = 300 // of one call
-	unseenCalls = 8   // that are described
-)
+// maxFailure is how many bytes the model or a program reads of a failure.
+const maxFailure = 16 << 10
 
 // text returns what the model reads.
 func (r *run) text(o Outcome) string {
@@ -86,18 +81,12 @@ func (r *run) text(o Outcome) string {
 		parts = append(parts, "Returned:", shown(o.Value))
 	case returned:
 		parts = append(parts, shown(o.Value))
+	case len(parts) == 0 && len(r.calls) == 0:
+		parts = append(parts, noCalls)
 	case len(parts) == 0:
 		parts = append(parts, "The program returned nothing.")
 	}
-	if unseen := r.unseen(o); len(unseen) > 0 {
-		parts = append(parts, "Errors that the program has not handled:")
-		if more := len(unseen) - unseenCalls; more > 0 {
-			unseen = append(unseen[:unseenCalls], fmt.Sprintf("and %d more", more))
-		}
-		for _, text := range unseen {
-			parts = append(parts, "- "+bounded(text, maxUnseen))
-		}
-	}
+	parts = append(parts, r.notices(o)...)
 	return strings.Join(parts, "\n")
 }
 
@@ -113,17 +102,6 @@ func (r *run) effects() string {
 		return "None of its calls ran."
 	}
 	return fmt.Sprintf("%d of its calls ran. The effects stay.", ran)
-}
-
-// unseen returns the errors that the program has not seen, or not handled.
-func (r *run) unseen(o Outcome) []string {
-	errors := slices.Clone(o.Unhandled)
-	for i, c := range r.calls {
-		if c.failure != "" && (c.late || slices.Contains(o.Unsettled, i)) {
-			errors = append(errors, member(c.name)+": "+c.failure)
-		}
-	}
-	return errors
 }
 
 // shown returns a string as it is, and everything else as JSON.

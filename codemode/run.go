@@ -23,6 +23,7 @@ type run struct {
 	submitted int // calls that the lane has got
 	seen      int // of these, see [tool.Lane.SubmitAfter]
 	inFlight  int // bytes of the arguments of calls without a result
+	overLimit int // calls that were refused for [Limits.Calls]
 
 	// The result of run_code gets these from the calls.
 	notes    []tool.Note
@@ -36,6 +37,7 @@ type call struct {
 	index   int    // how many calls the lane has got before it
 	ran     bool   // the body may have had an effect
 	failure string // why the call has failed
+	leftOut string // what its value lacks, in the words of the tool
 	late    bool   // its result came after the end of the program
 }
 
@@ -128,6 +130,7 @@ func (r *run) add(name string, size int) (number int, refusal string) {
 	defer r.mu.Unlock()
 	number = len(r.calls)
 	if number == r.limits.Calls {
+		r.overLimit++
 		return number, fmt.Sprintf("%s was not called: the program has made %d calls, and can make no more", name, number)
 	}
 	r.calls = append(r.calls, call{name: name, index: r.submitted})
@@ -152,6 +155,7 @@ func (r *run) committed(number, size int, result tool.Result) (value json.RawMes
 		value = nil
 	}
 	c.ran, c.failure, c.late = result.Code.MayHaveRun(), failure, r.ctx.Err() != nil
+	c.leftOut = leftOutOf(value)
 	r.inFlight -= size
 	r.notes = append(r.notes, result.Notes...)
 	for _, b := range result.Content {

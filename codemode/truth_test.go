@@ -58,7 +58,7 @@ func TestUnseenFailure(t *testing.T) {
 		call("fail", `{}`).await()
 		return codemode.Outcome{Value: json.RawMessage(`"done"`), Unsettled: []int{0, 1}}, nil
 	})
-	assert.Equal(t, "done\nErrors that the program has not handled:\n- tools.fail: boom", r.Text())
+	assert.Regexp(t, "^done\n.*\n- tools.read: call 1\n.*\nErrors that the program has not handled:\n- tools.fail: boom$", r.Text())
 }
 
 func TestCancelledProgram(t *testing.T) {

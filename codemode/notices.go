@@ -1,0 +1,131 @@
+package codemode
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// The model does not see the results of a program's calls. Without the notices of this file, it
+// would take a program that got or did only a part of its work for one that has done all of it.
+
+// Bounds of a list in a notice.
+const (
+	maxItems = 8
+	maxItem  = 300 // bytes
+)
+
+const (
+	cutHeading = "These tools gave the program only a part of a result:"
+
+	// A program can also drop results on purpose, as Promise.any does.
+	unawaitedHeading = "These calls have succeeded, but the program ended without their results:"
+	unawaitedAdvice  = "Their effects stay. If any code was waiting for them, it has not run. " +
+		"To wait for calls, await each async function that makes them: " +
+		"await main(), or await Promise.all(list.map(f))."
+
+	noCalls = "The program returned nothing. It has made no call. " +
+		"If its work is in a function, call that and wait for it: return await main()."
+)
+
+// notices returns the lines that follow what the program has logged and returned.
+func (r *run) notices(o Outcome) []string {
+	lines := list(cutHeading, r.cuts())
+	if r.overLimit > 0 {
+		const format = "The program reached its limit of %d calls, so %d more did not run. " +
+			"Do the remaining work in another program."
+		lines = append(lines, fmt.Sprintf(format, r.limits.Calls, r.overLimit))
+	}
+	unawaited := r.unawaited(o)
+	if len(unawaited) > 0 && o.Failure == "" { // a failure already says how many calls have run
+		lines = append(lines, list(unawaitedHeading, unawaited)...)
+		lines = append(lines, unawaitedAdvice)
+	}
+	return append(lines, list("Errors that the program has not handled:", r.unseen(o))...)
+}
+
+// list returns a heading with the first items, or nothing if there are none.
+func list(heading string, items []string) []string {
+	if len(items) == 0 {
+		return nil
+	}
+	lines := []string{heading}
+	for i, item := range items {
+		if i == maxItems {
+			return append(lines, fmt.Sprintf("- and %d more", len(items)-maxItems))
+		}
+		lines = append(lines, "- "+item)
+	}
+	return lines
+}
+
+// leftOutOf returns what a value says that it lacks, or "".
+func leftOutOf(value json.RawMessage) (text string) {
+	if !bytes.Contains(value, []byte(`"leftOut"`)) { // saves decoding megabytes
+		return ""
+	}
+	var members map[string]json.RawMessage // a struct would also take other letter cases
+	_ = json.Unmarshal(value, &members)    // a value of another shape has no such text
+	_ = json.Unmarshal(members["leftOut"], &text)
+	return bounded(text, maxItem)
+}
+
+// cuts returns what each tool has left out of its results, without repeats.
+func (r *run) cuts() (items []string) {
+	for _, c := range r.calls {
+		if c.leftOut == "" {
+			continue
+		}
+		item := member(c.name) + ": " + c.leftOut
+		if !slices.Contains(items, item) {
+			items = append(items, item)
+		}
+	}
+	return items
+}
+
+// unawaited returns the successful calls whose results the program has missed. They are grouped by
+// tool, so that many reads cannot push one write out of the list.
+func (r *run) unawaited(o Outcome) (items []string) {
+	var names []string
+	numbers := map[string][]string{}
+	for i, c := range r.calls {
+		hasSucceeded := c.ran && c.failure == ""
+		if !hasSucceeded || !r.hasMissed(o, i) {
+			continue
+		}
+		if numbers[c.name] == nil {
+			names = append(names, c.name)
+		}
+		numbers[c.name] = append(numbers[c.name], strconv.Itoa(i+1))
+	}
+	for _, name := range names {
+		which := "call " + numbers[name][0]
+		if count := len(numbers[name]); count > 1 {
+			which = fmt.Sprintf("%d calls, numbers %s", count, strings.Join(numbers[name], ", "))
+		}
+		items = append(items, member(name)+": "+bounded(which, maxItem))
+	}
+	return items
+}
+
+// unseen returns the errors that the program has not seen, or not handled.
+func (r *run) unseen(o Outcome) (items []string) {
+	for _, text := range o.Unhandled {
+		items = append(items, bounded(text, maxItem))
+	}
+	for i, c := range r.calls {
+		if c.failure != "" && r.hasMissed(o, i) {
+			items = append(items, bounded(member(c.name)+": "+c.failure, maxItem))
+		}
+	}
+	return items
+}
+
+// hasMissed reports whether the program ended before it got the result of a call.
+func (r *run) hasMissed(o Outcome, call int) bool {
+	return r.calls[call].late || slices.Contains(o.Unsettled, call)
+}

@@ -1,0 +1,74 @@
+package codemode_test
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/keywave-go/keywave/codemode"
+	"github.com/keywave-go/keywave/tool"
+)
+
+// runWithEcho runs a program in which echo(v) is a call whose value is v.
+func runWithEcho(t *testing.T, source string) tool.Result {
+	echo := newTool(t, tool.Spec[file, tool.Result]{Name: "echo", Run: func(_ context.Context, in file) (tool.Result, error) {
+		return tool.Result{Value: json.RawMessage(in.Path)}, nil
+	}})
+	source = `const echo = v => tools.echo({path: JSON.stringify(v)});` + source
+	return run(t, new(tool.Pipeline), newSet(t, echo), codemode.Options{}, source)
+}
+
+func TestC9EachCutIsReportedOnce(t *testing.T) {
+	const calls = `for (const leftOut of "aba") delete (await echo({leftOut})).leftOut;`
+	const notice = "\nThese tools gave the program only a part of a result:\n- tools.echo: a\n- tools.echo: b"
+	r := runWithEcho(t, calls+`return "done"`)
+	assert.Equal(t, "done"+notice, r.Text())
+	assert.False(t, r.IsError)
+	assert.Contains(t, runWithEcho(t, calls+`throw 1`).Text(), notice)
+
+	many := runWithEcho(t, `for (let i = 0; i < 200; i++) await echo({leftOut: i + "é".repeat(999)})`).Text()
+	assert.Less(t, len(many), 3000)
+	assert.Contains(t, many, "\n- and 192 more")
+}
+
+func TestC9OtherValuesAreNoCuts(t *testing.T) {
+	r := runWithEcho(t, `await Promise.all([{leftOut: ""}, {leftOut: 3}, {leftOut: null}, {a: {leftOut: "x"}},
+		{LeftOut: "leftOut"}, ["leftOut"], "leftOut"].map(echo))`)
+	assert.Equal(t, "The program returned nothing.", r.Text())
+}
+
+func TestC9CaughtCallsBeyondTheLimitAreCounted(t *testing.T) {
+	const calls = `await Promise.allSettled(Array(237).fill(1).map(echo));`
+	r := runWithEcho(t, calls+`return "done"`)
+	assert.Regexp(t, "^done\n.*limit of 200 calls, so 37 more did not run.*$", r.Text())
+	assert.False(t, r.IsError)
+	assert.Contains(t, runWithEcho(t, calls+`throw 1`).Text(), "37 more")
+	assert.Equal(t, "done", runWithEcho(t, strings.Replace(calls, "237", "200", 1)+`return "done"`).Text())
+}
+
+func TestC9SuccessfulCallsThatTheProgramHasMissed(t *testing.T) {
+	const calls = `const all = [tools.read({path: "a", ms: 10}), tools.read({path: "b"}), tools.edit({path: "c"}), tools.read({path: "d"})];`
+	for end, want := range map[string]string{
+		`return Promise.any(all)`:                `^a\nThese calls have succeeded.*\n- tools.read: 2 calls, numbers 2, 4\n- tools.edit: call 3\n.*await main.*$`,
+		`return (await Promise.all(all)).join()`: `^a,b,c,d$`,
+		`throw await all[0]`:                     `4 of its calls ran. The effects stay.$`,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := run(t, new(tool.Pipeline), newJournal().tools(t), codemode.Options{}, calls+end)
+			assert.Regexp(t, want, r.Text())
+			assert.Equal(t, strings.HasPrefix(end, "throw"), r.IsError)
+		})
+	}
+}
+
+func TestC9AProgramThatDoesNothing(t *testing.T) {
+	const main = `async function main() { await echo(1) };`
+	r := runWithEcho(t, main)
+	assert.Contains(t, r.Text(), "It has made no call.")
+	assert.False(t, r.IsError)
+	assert.Equal(t, "Logs:\n1", runWithEcho(t, main+`console.log(1)`).Text())
+}
