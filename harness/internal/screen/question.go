@@ -31,7 +31,8 @@ func (s *Screen) Approve(ctx context.Context, q tool.Question, p Preview) (tool.
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.settle()
-	fmt.Fprint(s.out, s.failures())
+	fmt.Fprint(s.out, s.unshown(mayHideFailure))
+	fmt.Fprint(s.out, s.unshown(failed)) // last, so that they stay in view on a small screen
 	question := s.present(q, p)
 	if err := s.keys.discard(ctx); err != nil {
 		return tool.Answer{}, err
@@ -105,9 +106,16 @@ func (s *Screen) present(q tool.Question, p Preview) (question string) {
 	return fmt.Sprintf("[y]es, [a]llow %s until the agent ends, [n]o, or no and why\n%s: Run it? ", always, subject)
 }
 
-// failures returns the calls of the current step that have failed since the last question. The
-// answer can depend on them.
-func (s *Screen) failures() (text string) {
+// mayHideFailure reports whether a call is a command that has ended with exit code 0 and some output,
+// and may have a pipe. Only the last program of a pipe gives the exit code.
+func mayHideFailure(c *session.Call) bool {
+	hasSucceeded := c.Result != nil && !failed(c)
+	return hasSucceeded && strings.Contains(session.Subject(c.Call), "|") && lastLines(c) != ""
+}
+
+// unshown returns the selected calls of the current step with their output, each only once. The
+// answer to a question can depend on them.
+func (s *Screen) unshown(isSelected func(*session.Call) bool) (text string) {
 	if s.log == nil {
 		return ""
 	}
@@ -117,7 +125,7 @@ func (s *Screen) failures() (text string) {
 			return
 		}
 		for _, r := range rows(t.Steps[len(t.Steps)-1].Calls, "  ") {
-			if c := r.call; failed(c) && !s.shown[c.At] && c.Result.Code != tool.ApprovalRejected {
+			if c := r.call; !s.shown[c.At] && isSelected(c) && c.Result.Code != tool.ApprovalRejected {
 				s.shown[c.At] = true
 				text += shortName(r.name(v.Dir), max(s.out.Width/2, 20)) + status(c) + "\n" + output(c)
 			}

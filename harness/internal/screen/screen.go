@@ -35,7 +35,7 @@ type Screen struct {
 	log        *session.Log    // nil: none is followed
 	turn, step int             // the indexes of the first step that needs another drawing
 	noticed    int             // how many notices of that step are printed
-	shown      map[string]bool // the calls of that step whose failure was shown before a question
+	shown      map[string]bool // the calls of that step whose output was shown before a question
 }
 
 // New returns a screen. It reads answers from standard input if that and out are terminals, or if

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"strings"
@@ -126,4 +127,48 @@ func TestRowsFitInAnyScript(t *testing.T) {
 			assert.Equal(t, len([]rune(rows[2])), widthOf(row), row)
 		}
 	}
+}
+
+func TestPipedCommandsAreShownOnceBeforeTheQuestion(t *testing.T) {
+	log := session.OpenMemory()
+	message := &session.Message{Role: session.RoleAssistant}
+	events := []session.Event{{Type: session.Requested, At: "1.1"}, {Type: session.Responded, At: "1.1", Message: message}}
+	add := func(command, value string) {
+		message.Calls = append(message.Calls, tool.Call{Name: "shell", Arguments: `{"command":"` + command + `"}`})
+		at := fmt.Sprint("1.1.", len(message.Calls))
+		last := session.Event{Type: session.Settled, At: at, Result: &tool.Result{Value: []byte(value)}}
+		if value == "" {
+			last = session.Event{Type: session.Progressed, At: at, Text: "so far"}
+		}
+		events = append(events, session.Event{Type: session.Started, At: at}, last)
+	}
+	add("yes | build", `{"output":"BROKEN","exitCode":1}`)
+	add("plain", `{"output":"fine"}`)
+	add("silent | tail", `{}`)
+	add("running | cat", "")
+	for range 10 {
+		add("sh test.sh | tail", `{"output":"1\n2\n3\n4\nFAILED\n"}`)
+	}
+	for _, e := range events {
+		_, err := log.Append(e)
+		require.NoError(t, err)
+	}
+	nobody, err := os.Open(os.DevNull)
+	require.NoError(t, err)
+	defer nobody.Close()
+	var out strings.Builder
+	s := New(Output{&out, 80}, false)
+	s.log, s.keys = log, newKeyboard(nobody)
+	ask := func() string {
+		out.Reset()
+		_, _ = s.Approve(t.Context(), tool.Question{Call: new(tool.Invocation)}, Preview{Diff: "+new\n"})
+		return out.String()
+	}
+	first := ask()
+	assert.Equal(t, 10, strings.Count(first, "FAILED"))
+	assert.NotRegexp(t, "plain|silent|running", first)
+	rows := strings.Split(first, "\n")
+	assert.Regexp(t, `(?s)FAILED.*BROKEN.*\+new.*Run it`, strings.Join(rows[len(rows)-12:], "\n"), "on a small screen")
+	assert.NotContains(t, ask(), "FAILED")
+	log.View(func(v *session.View) { assert.Empty(t, s.details(v.Call("1.1.5")), "at the end of the step") })
 }
