@@ -27,11 +27,14 @@
 // After a panic of a tool, the calls that have not started never start. The same holds after
 // adk.CancelImmediate, from the moment at which the run reports its error.
 //
-// Calls with equal names and arguments can get each other's results if their ids are equal too, or
-// after a resume of a graph that does not give the node its message again, as eino's agents do. The
-// effects have the right order, with one exception: after a resume, equal calls can lose their order
-// and their results if ArgumentsAliases has renamed their arguments. If your tools interrupt, rename
-// arguments in ToolArgumentsHandler instead.
+// Calls with equal names and arguments can get each other's results if their ids are equal too.
+// After a resume, equal calls can be mixed up even with different ids, and then also take effect out
+// of order or ask again. If your tools interrupt, prevent that as follows:
+//
+//   - Rename arguments in ToolArgumentsHandler, and not with ArgumentsAliases.
+//   - In a graph of your own, a resumed tools node gets no message. Give the node a
+//     [compose.WithStatePreHandler] that saves each message in the graph's state, and returns the
+//     saved one if its input is nil. eino's agents already do this.
 package kweino
 
 import (

@@ -11,6 +11,7 @@ import (
 	"github.com/cloudwego/eino/components/tool"
 	"github.com/cloudwego/eino/components/tool/utils"
 	"github.com/cloudwego/eino/compose"
+	"github.com/cloudwego/eino/schema"
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/tool/adapter"
@@ -62,5 +63,50 @@ func TestEqualCallsKeepTheirResultsAfterAResumeWithChangedArguments(t *testing.T
 		answers := drain(t, runner.Query(ctx, "go", opts...))
 		drain(t, must(runner.ResumeWithParams(ctx, "run", answers, opts...)))
 		require.Equal(t, []string{"0", "0?", "0?1", "0?12", "0?121"}, s.results)
+	}
+}
+
+type graphState struct{ Message *schema.Message }
+
+func init() { schema.Register[graphState]() }
+
+// restoreMessage is the handler that the package's documentation advises.
+func restoreMessage(_ context.Context, in *schema.Message, state *graphState) (*schema.Message, error) {
+	if in != nil {
+		state.Message = in
+	}
+	return state.Message, nil
+}
+
+func TestEqualCallsKeepTheirOrderInAGraphThatRestoresItsMessage(t *testing.T) {
+	var calls []adapter.Call
+	for i, text := range "X1Y1" {
+		arguments := fmt.Sprintf(`{"text": "%c", "file": "a"}`, text)
+		calls = append(calls, adapter.Call{ID: fmt.Sprint(i), Name: "edit", Arguments: arguments})
+	}
+	for range 20 { // eino starts calls in any order
+		ctx, file := t.Context(), ""
+		edit := must(utils.InferTool("edit", "edit", func(ctx context.Context, in scenario.Args) (string, error) {
+			hasAsked, _, _ := tool.GetInterruptState[any](ctx)
+			if in.Text != "1" && !hasAsked {
+				return "", tool.Interrupt(ctx, "approve?")
+			}
+			file += in.Text
+			return file, nil
+		}))
+		conf := &compose.ToolsNodeConfig{Tools: []tool.BaseTool{edit}}
+		handler := kweino.Install(must(adapter.New(adapter.Config{})), conf)
+		withState := compose.WithGenLocalState(func(context.Context) *graphState { return new(graphState) })
+		chain := compose.NewChain[[]*schema.Message, []*schema.Message](withState).
+			AppendChatModel(&script{calls: calls}).
+			AppendToolsNode(must(compose.NewToolNode(ctx, conf)), compose.WithStatePreHandler(restoreMessage))
+		graph := must(chain.Compile(ctx, compose.WithCheckPointStore(store{})))
+		opts := []compose.Option{compose.WithCheckPointID("run"), compose.WithCallbacks(handler)}
+		for range 2 { // X and Y ask
+			_, err := graph.Invoke(ctx, nil, opts...)
+			_, isInterrupt := compose.ExtractInterruptInfo(err)
+			require.True(t, isInterrupt, err)
+		}
+		require.Equal(t, []string{"X", "X1", "X1Y", "X1Y1"}, results(must(graph.Invoke(ctx, nil, opts...))))
 	}
 }

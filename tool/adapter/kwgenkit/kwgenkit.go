@@ -27,7 +27,8 @@
 //
 // Genkit shows a tool no id, so it can mix up the results of calls with equal names and arguments.
 // The adapter corrects that before the next request to the model. It cannot do so in the streamed
-// chunk with the results, or in a message that was interrupted. The effects have the right order.
+// chunk with the results, or in a message that was interrupted. In such a message, the effects can
+// be out of order too: if the calls X, Y, X ask for approval, they can take effect as X, X, Y.
 //
 // The adapter only moves results, so it keeps what your middleware has changed in them. A hook that
 // changes a result must keep its Metadata, by which the adapter tells those of equal calls apart.
