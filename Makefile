@@ -10,11 +10,14 @@ endif
 # make ci also tests with this toolchain, which the go command downloads.
 NEWEST_GO = go1.27.3
 
-.PHONY: run test bench ci vet vet-modules race exhaustive fuzz peers servers sdks browser postgres postgres-long mutants
+.PHONY: run help test bench ci vet vet-modules race exhaustive fuzz peers servers sdks browser postgres postgres-long mutants
 
 run:                 ## the calls of one message on real files: all at once, and with keywave
 	@echo "Compiling. The first time, this takes a minute or more."
 	@$(GO) run ./harness/cmd/demo
+
+help:                ## this list
+	@sed -n 's/^\([a-z0-9-]*\):\( *\)## /\1\2/p' $(MAKEFILE_LIST)
 
 # Many tests wait for other processes, so four packages at once are faster even on two cores.
 test:                ## the tests; they install nothing, and change nothing outside of Go's caches

@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat 129bf5af5f5bafbb83356cc5eb9af64c1f3bff02 $(MODULES)
+	.ci/compat 19145941d5fe4728c466c57270b6b9c41ff50112 $(MODULES)
