@@ -203,6 +203,9 @@ type Answer struct {
 	// session. That includes earlier calls of the message that nobody has been asked about yet,
 	// because by default a question can pass that of a call which waits for a conflict. [AskFirst]
 	// and [Pipeline.SkipDependents] ask in the model's order. [AskInOrder] does not.
+	//
+	// Earlier calls with postponed questions are allowed as well, even if those still appear open.
+	// To reject such calls, answer them first, or in the same [Resumption].
 	Session bool
 
 	Text string // for the model, if the call is rejected
@@ -235,6 +238,9 @@ type Handler func(ctx context.Context, c *Invocation) (Result, error)
 type Middleware func(next Handler) Handler
 
 // An Event is a stage of a call, for [Pipeline.Observe].
+//
+// If a cancel or a deadline stops the resumption that brings a refusal, the call may have no event
+// with the stage [Answered]. Its [Committed] event still has the result [ApprovalRejected].
 type Event struct {
 	Call   *Invocation
 	Stage  Stage

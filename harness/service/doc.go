@@ -49,8 +49,8 @@
 // call is stored before the call runs. If the lease runs out, the next Answer, Last or Cancel ends
 // the message and returns its results. A call that has finished keeps its result, one that may have
 // started or was handed out is [tool.Interrupted], and all others are [tool.NotRun], even if their
-// questions were open. Only if that Answer brings the result of an external call, the call gets it.
-// No call runs twice.
+// questions were open. But if the Answer that ends the message has the result of an external call,
+// that call gets the result. No call runs twice.
 //
 // The clocks of the processes should agree within a few seconds: otherwise a request can be taken for
 // dead, or be waited for longer.

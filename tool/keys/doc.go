@@ -21,8 +21,8 @@
 // A path that begins with the name ~ is an error too, because models mean the home directory by
 // it. A file of that name is ./~.
 //
-// Letter case counts if it counts for the file system of the root. Some more names can share a key than are one file: that
-// costs a wait, never data.
+// Letter case counts if it counts for the file system of the root. Different files with similar
+// names can get the same key. Their calls then wait for each other needlessly, but no data is lost.
 //
 // On Windows, letter case never counts, and junctions are links. A root has the same keys through a
 // substituted or mapped drive. /c/a, which is how Git's bash prints paths, means C:\a. Short names
