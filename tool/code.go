@@ -88,6 +88,12 @@ func ended(c Code, name string, reason any) Result {
 	return Result{Code: c, IsError: true, Content: []Block{{Text: name + " " + how + ". " + effect}}}
 }
 
+// isOwnRefusal reports whether a stored result is one that [ended] has written for a call that did
+// not run. The code alone cannot tell, because middleware can use it with a text that needs a review.
+func (r Result) isOwnRefusal(name string) bool {
+	return !r.Code.MayHaveRun() && strings.HasPrefix(r.Text(), name+" "+endings[NotRun])
+}
+
 // certainFailure returns the result of a call for which the policy has returned [Fail].
 func certainFailure(name, reason string) Result {
 	r := ended(NotRun, name, nil)

@@ -310,7 +310,8 @@ type message struct {
 // committed: they only count for the budget.
 //
 // A result that has only a code gets the text of that code: [Interrupted] for a call whose body had started, and [NotRun] for
-// one whose body had not. Review sees all other results, unless they are [Pending] or [ApprovalRejected].
+// one whose body had not. Review sees all other results, except those in which keywave itself says
+// that the call was not run, as after a rejection.
 func (p *Pipeline) Finish(ctx context.Context, t Tools, calls []Call, results []Result, committed int) ([]Result, error) {
 	if len(results) != len(calls) || committed < 0 || committed > len(calls) {
 		return nil, fmt.Errorf("finish: %d calls have %d results, %d of them committed", len(calls), len(results), committed)
@@ -328,12 +329,10 @@ func (p *Pipeline) Finish(ctx context.Context, t Tools, calls []Call, results []
 		}
 		j := &job{lane: l, message: m, made: time.Now(), name: c.Name, call: &Invocation{Index: i, Call: c}}
 		j.ending.result = r
-		j.ending.reviewable = results[i].Code == "" || len(results[i].Content) > 0
-		switch r.Code {
-		case Pending:
+		hasOnlyCode := results[i].Code != "" && len(results[i].Content) == 0
+		j.ending.reviewable = !hasOnlyCode && !r.isOwnRefusal(c.Name)
+		if r.Code == Pending {
 			j.ending.result.Pending, j.ending.reviewable = results[i].Pending, false
-		case ApprovalRejected: // if a review failed, the model would read that the call has run
-			j.ending.reviewable = false
 		}
 		j.call.bind(t, p.RepairArguments)
 		if err := j.Commit(context.WithoutCancel(ctx)); err != nil {

@@ -184,6 +184,23 @@ func TestFinish(t *testing.T) {
 	require.Error(t, err)
 }
 
+func TestFinishReviewsTheTextsOfToolsAndMiddlewareButNoRefusal(t *testing.T) {
+	p := &tool.Pipeline{Review: func(context.Context, *tool.Invocation, tool.Result) (tool.Result, error) {
+		return tool.Text("reviewed"), nil
+	}}
+	finish := func(r tool.Result) tool.Result {
+		results, err := p.Finish(t.Context(), newSet(t), calls("a"), []tool.Result{r}, 0)
+		require.NoError(t, err)
+		return results[0]
+	}
+	for _, code := range []tool.Code{tool.ApprovalRejected, tool.Denied, tool.NotRun} {
+		refusal := finish(tool.Result{Code: code})
+		assert.Equal(t, refusal, finish(refusal))
+		assert.Equal(t, "reviewed", finish(tool.Text(refusal.Text())).Text(), "from a tool")
+		assert.Equal(t, "reviewed", finish(tool.Result{Code: code, Content: tool.Text("secret").Content}).Text())
+	}
+}
+
 // A call keeps the claims that it has waited for.
 func TestClaimsThatAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
