@@ -2,7 +2,6 @@ package tooltest
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"pgregory.net/rapid"
@@ -16,6 +15,7 @@ const (
 	sharedData = "A new world starts with changes that calls have made in the previous one, so wrong " +
 		"claims could pass. Let World.New build all data anew, or reset every table, file and " +
 		"global variable. A copy of a map or a struct still shares the maps, slices and pointers in it. " +
+		"If only nil and empty differ, let New assign nil. " +
 		orNormalize
 	dataOutside = "No example changes the digest, yet one that claims to write gives another result " +
 		"in a new world. So its data outlives the world, and wrong claims could pass. Let World.New " +
@@ -27,9 +27,8 @@ const (
 // A trail has the first and the latest state of a world, for a comparison with the next world.
 type trail struct {
 	start, latest string
-	second        int64 // in which the world began
-
-	resetsInPlace bool // World.New has emptied a slice or a map that was nil at first
+	second        int64  // in which the world began
+	resets        resets // of all worlds so far
 }
 
 // follow moves the trail to a new world. It ends the test if that world has kept a change of the
@@ -38,7 +37,7 @@ func (tr *trail) follow(w *instance) {
 	w.t.Helper()
 	second := time.Now().Unix()
 	start := w.state()
-	tr.resetsInPlace = tr.resetsInPlace || tr.wasEmptiedFor(start)
+	tr.resets.learn(tr.start, tr.latest, start)
 	if tr.isLeftOverIn(start) && w.alwaysShows(start) {
 		w.t.Fatalf("%sleft over (- at the start of the previous world, + in the new one):\n%s",
 			sharedData, listChanges(tr.start, start))
@@ -54,29 +53,9 @@ func (tr *trail) note(state string) {
 	}
 }
 
-// wasEmptiedFor reports whether a new world has an empty slice or map in place of a nil one, and no
-// call has left it so. That is the trace of a reset such as s = s[:0].
-func (tr *trail) wasEmptiedFor(state string) bool {
-	if !differOnlyInNil(tr.start, state) {
-		return false
-	}
-	byCalls := diff(tr.start, tr.latest)
-	return slices.ContainsFunc(diff(tr.start, state), func(c change) bool {
-		isSame := func(other change) bool { return other.path == c.path && other.after == c.after }
-		return !slices.ContainsFunc(byCalls, isSame)
-	})
-}
-
-// emptyAsNil gives nil and empty one spelling, in JSON and in the format %#v.
-var emptyAsNil = strings.NewReplacer("[]", "null", "{}", "null", `""`, "null", "(nil)", "null")
-
-func differOnlyInNil(a, b string) bool {
-	return a != b && emptyAsNil.Replace(a) == emptyAsNil.Replace(b)
-}
-
 // isLeftOverIn reports whether a state has some of the changes that calls have made along the trail.
 func (tr *trail) isLeftOverIn(state string) bool {
-	if tr.resetsInPlace && differOnlyInNil(tr.start, state) {
+	if tr.resets.explain(tr.start, state) {
 		return false
 	}
 	switch state {

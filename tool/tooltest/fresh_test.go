@@ -98,7 +98,8 @@ func TestWhatCountsAsLeftOver(t *testing.T) {
 		{`{"count":1,"day":1}`, `{"count":2,"day":1}`, `{"count":1,"day":2}`, false},
 		{`{"sent":null}`, `{"sent":["a"]}`, `{"sent":[]}`, false},
 		{`{"bytes":null}`, `{"bytes":"YQ=="}`, `{"bytes":""}`, false},
-		{`{"to":null,"cc":null}`, `{"to":{"a":1},"cc":{}}`, `{"to":{},"cc":{}}`, false},
+		{`{"to":null,"cc":null}`, `{"to":{"a":1},"cc":{}}`, `{"to":{},"cc":{}}`, true},
+		{`{"to":null,"cc":null}`, `{"to":{"a":1},"cc":{}}`, `{"to":{},"cc":null}`, false},
 		{`[]string(nil)`, `[]string{"a"}`, `[]string{}`, false},
 		{`{"sent":null,"n":0}`, `{"sent":["a"],"n":1}`, `{"sent":[],"n":1}`, true},
 		{`{"cart":null,"n":0}`, `{"cart":[],"n":1}`, `{"cart":[],"n":0}`, true},
@@ -125,9 +126,9 @@ func TestWhatCountsAsLeftOver(t *testing.T) {
 func TestAFakeThatIsResetInPlaceIsNotTakenForSharedData(t *testing.T) {
 	type mailer struct {
 		Sent    []string
-		Flushes int
+		Archive []string
 	}
-	for _, counts := range []bool{false, true} { // the reset forgets the counter
+	for _, archives := range []bool{false, true} { // the reset forgets the archive
 		fake := new(mailer)
 		world := tooltest.World[*mailer]{
 			New:      func() (*mailer, error) { fake.Sent = fake.Sent[:0]; return fake, nil },
@@ -141,14 +142,14 @@ func TestAFakeThatIsResetInPlaceIsNotTakenForSharedData(t *testing.T) {
 			})(nil)
 			flush, err := newTool("flush", free, func(*notes, struct{}) string {
 				m.Sent = nil
-				if counts {
-					m.Flushes++
+				if archives {
+					m.Archive = []string{}
 				}
 				return "done"
 			})(nil)
 			return []*tool.Tool{send, flush}, err
 		})
-		assert.Equal(t, counts, report != "", report)
+		assert.Equal(t, archives, report != "", report)
 	}
 }
 

@@ -14,7 +14,9 @@ import (
 type World[W any] struct {
 	// New returns a fresh world. All worlds must start with the same state. A test makes some
 	// thousands of them, but only one at a time, so New can also reset a shared server. The
-	// test fails if the digest shows that a world has kept changes from the previous one.
+	// test fails if the digest shows that a world has kept changes from the previous one. New can
+	// empty a slice or a map in place, but should assign nil if a call can turn it from nil to
+	// empty or back, because that looks like such a change.
 	New func() (W, error)
 
 	// Digest returns everything that calls can change, as text in a fixed order. JSON gives the
