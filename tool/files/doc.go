@@ -73,11 +73,11 @@
 // A program that calls read, as in package codemode, gets either all that it asks for (the whole
 // text, or all the requested lines) or an error. It gets a page, as the model does, only if it
 // passes the argument column. The limits of grep, glob and list apply to programs too. If one of them
-// omits matches or names, its value says so in the member leftOut, which codemode shows to the model.
+// cuts its result, the value says so in the member leftOut, which codemode shows to the model.
 //
 // The shell tool and a [tool.Budget] put the mark "[… N bytes …]" in place of the middle of a long
-// text. A write fails if a line of its content ends with such a mark, unless the file is new or empty,
-// or already has one. An edit can add the mark.
+// text. A write fails if a line of its content begins or ends with such a mark, unless the file is new
+// or empty, or already has one. An edit can add the mark.
 //
 // # Searches
 //

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"regexp"
 	"regexp/syntax"
+	"slices"
 	"strings"
 
 	"github.com/keywave-go/keywave/plan"
@@ -31,11 +32,21 @@ type grepValue struct {
 	Skipped int      `json:"skipped,omitempty"` // files and directories that are not text, too large or not readable
 	Notes   []string `json:"notes,omitempty"`   // why something may be missing
 
-	LeftOut string `json:"leftOut,omitempty" jsonschema:"set if more than 200 lines match: you get only the first 200"`
+	LeftOut string `json:"leftOut,omitempty" jsonschema:"set if you get only the first 200 matches, or only a part of a line"`
 }
 
-const matchesLeftOut = "The matching lines after the first 200 are missing. To get all, search in parts, " +
-	"with a narrower path or glob, until no result has leftOut. If one file has that many, read it."
+// leftOut says what a value lacks, and how to get it.
+func (v grepValue) leftOut() string {
+	var texts []string
+	if v.More {
+		texts = append(texts, "The matches after the first 200 are missing. To get all, search in parts, "+
+			"with a narrower path or glob, until no result has more: true. If one file has that many, read it.")
+	}
+	if slices.ContainsFunc(v.Matches, match.isCut) {
+		texts = append(texts, "Lines longer than 400 bytes are cut. If you need their text, read their files.")
+	}
+	return strings.Join(texts, " ")
+}
 
 type match struct {
 	Path string `json:"path"`
@@ -69,9 +80,7 @@ func (w *workspace) grep(ctx context.Context, in *grepArgs) (v grepValue, err er
 		Path: in.at.Rel, Matches: append([]match{}, all.matches[:min(len(all.matches), maxMatches)]...),
 		More: all.full(), Skipped: all.skipped, Notes: all.notes,
 	}
-	if v.More {
-		v.LeftOut = matchesLeftOut
-	}
+	v.LeftOut = v.leftOut()
 	if len(v.Matches) == 0 {
 		v.Notes = append(v.Notes, all.ignored.notes()...)
 	}
@@ -127,4 +136,10 @@ func excerpt(m search.Match) string {
 		text += " [cut]"
 	}
 	return text
+}
+
+// isCut reports whether the text has one of the marks that excerpt adds.
+func (m match) isCut() bool {
+	lacksEnd := len(m.Text) > maxMatch && strings.HasSuffix(m.Text, " [cut]")
+	return lacksEnd || strings.HasPrefix(m.Text, "[from column ")
 }

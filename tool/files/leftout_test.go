@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -31,6 +32,16 @@ func TestOnlyACutValueHasLeftOut(t *testing.T) {
 	assert.Contains(t, string(w.tools.Lookup("grep").Output), fmt.Sprint(maxMatch, " bytes"))
 }
 
+func TestACutMatchingLineIsLeftOut(t *testing.T) {
+	longest := strings.Repeat("x", maxMatch)
+	w := newWorld(t, "a = "+longest+"\r\nx [cut]\n\xff"+longest[1:], "b = "+strings.Repeat(longest+"x\n", maxMatches+1))
+	assert.Empty(t, ok[grepValue](w, "grep", "pattern", "x", "path", "a").LeftOut)
+	assert.Contains(t, ok[grepValue](w, "grep", "pattern", "x$").LeftOut, "longer than 400")
+	both := ok[grepValue](w, "grep", "pattern", "x").LeftOut
+	assert.Regexp(t, "first 200 .* longer than 400", both)
+	assert.LessOrEqual(t, len(both), 300, "codemode shows no more")
+}
+
 func TestACutOutputDoesNotReplaceAWholeFile(t *testing.T) {
 	cut := "head" + clip.Gap(5) + "tail"
 	for _, tt := range []struct {
@@ -40,6 +51,7 @@ func TestACutOutputDoesNotReplaceAWholeFile(t *testing.T) {
 		{"a = text", cut, true},
 		{"a = \x00binary", cut, true},
 		{"a = text", "> head\r\n> [… 5 bytes …]\r\n> tail", true},
+		{"a = text", "head,x\n[… 5 bytes …],x\ntail,x", true},
 		{"a = text", "The mark is [… 5 bytes …].\n", false},
 		{"a = " + clip.Gap(70), cut, false},
 		{"a = ", cut, false},

@@ -173,27 +173,32 @@ func TestAnEditOfACutLineDoesNotCountUnreadBytesAsSeen(t *testing.T) {
 }
 
 func TestALineThatABudgetCutsAfterAnEditMustBeReadAgain(t *testing.T) {
-	w := newWorld(t, "a = start"+strings.Repeat("x", 3000))
-	w.protectNow()
-	edited := make(chan struct{})
-	holdBackCommits := func(next tool.Handler) tool.Handler {
-		return func(ctx context.Context, c *tool.Invocation) (tool.Result, error) {
-			switch c.Index {
-			case 0:
-				<-edited
-			case 2:
-				defer close(edited)
+	for _, tt := range []struct {
+		unit, old string
+		refused   bool
+	}{{"x", "start", true}, {"\n", "start", false}, {"x", "not there", false}} {
+		w := newWorld(t, "a = start"+strings.Repeat(tt.unit, 1500))
+		w.protectNow()
+		edited := make(chan struct{})
+		holdBackCommits := func(next tool.Handler) tool.Handler {
+			return func(ctx context.Context, c *tool.Invocation) (tool.Result, error) {
+				switch c.Index {
+				case 0:
+					<-edited
+				case 2:
+					defer close(edited)
+				}
+				return next(ctx, c)
 			}
-			return next(ctx, c)
 		}
+		p := &tool.Pipeline{Budget: tool.Budget{Result: 1000}, Middleware: []tool.Middleware{holdBackCommits}}
+		results, err := p.Run(t.Context(), w.tools, []tool.Call{
+			call("read", "path", "b"), call("read", "path", "a"), call("edit", "path", "a", "old", tt.old, "new", ""),
+		}, exec.Admit(plan.NewKeyed))
+		assert.NoError(t, err)
+		w.readOn("a", results[1].Text())
+		assert.Equal(t, tt.refused, w.do("write", "path", "a", "content", "x").IsError, "%+v", tt)
 	}
-	p := &tool.Pipeline{Budget: tool.Budget{Result: 1000}, Middleware: []tool.Middleware{holdBackCommits}}
-	results, err := p.Run(t.Context(), w.tools, []tool.Call{
-		call("read", "path", "b"), call("read", "path", "a"), call("edit", "path", "a", "old", "start", "new", ""),
-	}, exec.Admit(plan.NewKeyed))
-	assert.NoError(t, err)
-	w.readOn("a", results[1].Text())
-	assert.Contains(t, w.fails("write", "path", "a", "content", "x"), "from offset 1;")
 }
 
 var placeToReadOn = regexp.MustCompile(`^.*?offset (\d+)(?:, column (\d+))?`)

@@ -225,8 +225,8 @@ func (s *receipts) editUntouched(key, before, after string) {
 }
 
 // shift makes the next read discard the pages of a partly read file, if an edit may have moved
-// unseen text into them. In a line that was cut, any edit may. That read could not tell by itself,
-// not even that lines have moved, because a second edit can restore their number.
+// unseen text into them. If a page cuts a line, every edit counts, because Restore does not know its
+// place. The read could not tell by itself that lines have moved: a second edit can restore their number.
 func (s *receipts) shift(key string, movesLines bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -125,8 +125,8 @@ func (in *writeArgs) draft(ctx context.Context, w *workspace, p keys.Path) (draf
 }
 
 var errGap = errors.New("the content lacks its middle, where it has the mark [… N bytes …]: " +
-	"redirect the command's output to a new file in the root, read that, and delete it with rm; " +
-	"if you do want the mark, add it with edit")
+	"write the whole text, or if you do want the mark, add it with edit; " +
+	"to get the whole output of a command, " + clip.WholeOutput)
 
 // replacesWithGap reports whether a write would put a cut output in place of a whole file. A program
 // does not notice the mark. before is nil if the file cannot be loaded.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/clip"
 	"github.com/keywave-go/keywave/tool/text"
 )
 
@@ -24,10 +25,8 @@ type output struct {
 	condensed string // what the model reads in place of Output, if that differs
 }
 
-// outputLeftOut names the directory and rm, because the file tools cannot read outside their root,
-// and can refuse to remove what a command has made.
-const outputLeftOut = "An output was longer than 32 KiB, so a part of it is missing. If you need all of it, " +
-	"redirect it to a new file in the working directory, read that with the tool read, and delete it with the command rm."
+const outputLeftOut = "An output was longer than 32 KiB, so a part is missing. If you need all of it, " +
+	clip.WholeOutput + "."
 
 // add adds text to the end of the output.
 func (out *output) add(text string) {

@@ -38,7 +38,7 @@ func follow(t *testing.T, files map[string]string, lessons ...lesson) (dir strin
 }
 
 func TestTheAdviceForCutSearchesFindsEverything(t *testing.T) {
-	files := map[string]string{".gitignore": "ignored", "ignored": "", "many": strings.Repeat("y\n", 300)}
+	files := map[string]string{".gitignore": "ignored", "ignored": strings.Repeat("y", 500), "many": strings.Repeat("y\n", 300)}
 	for i := range 1200 {
 		files[fmt.Sprintf("%c%d", "az"[i%2], i)] = fmt.Sprint(i < 300)
 	}
@@ -49,6 +49,9 @@ func TestTheAdviceForCutSearchesFindsEverything(t *testing.T) {
 	}, lesson{
 		`await tools.grep({pattern: "y", path: "many"})`, "read it",
 		`return (await tools.read({path: "many"})).text.match(/y/g).length`, "300",
+	}, lesson{
+		`await tools.grep({pattern: "y", path: "ignored"})`, "read their files",
+		`return (await tools.read({path: "ignored"})).text.length`, "500",
 	}, lesson{
 		`await tools.glob({pattern: "*"})`, "narrower path or pattern",
 		fmt.Sprintf(inParts, `(await tools.glob({pattern: part})).paths`), "1202",
@@ -61,15 +64,21 @@ func TestTheAdviceForCutSearchesFindsEverything(t *testing.T) {
 func TestTheAdviceForACutOutputLosesNothing(t *testing.T) {
 	needProgram(t, "sed")
 	text := strings.Repeat("the old\n", 4096) // 32 KiB
-	const throughFile = `await tools.shell({command: "sed s/old/newer/ a > whole"});
-		const {text} = await tools.read({path: "whole"});
-		await tools.shell({command: "rm whole"});`
+	const (
+		recipe = `t=$(mktemp); (COMMAND) >"$t" 2>&1; s=$?; mv "$t" FILE; exit $s`
+		advice = recipe + "`, read that with the tool read, and delete it with the command rm"
+	)
+	throughFile := func(command string) string {
+		return fmt.Sprintf(`const {exitCode} = await tools.shell({command: %q});
+			const {text} = await tools.read({path: "whole"});
+			await tools.shell({command: "rm whole"});`, strings.NewReplacer("COMMAND", command, "FILE", "whole").Replace(recipe))
+	}
 	dir := follow(t, map[string]string{"a": text, "b": "b"}, lesson{
-		`await tools.shell({command: "cat a b"})`, "new file in the working directory",
-		throughFile + `await tools.shell({command: "cat a"}); return text.length`, "40960",
+		`await tools.shell({command: "cat * >&2; exit 3"})`, advice,
+		throughFile("cat * >&2; exit 3") + `await tools.shell({command: "cat a"}); return [text.length, exitCode]`, "[32769,3]",
 	}, lesson{
-		`await tools.write({path: "a", content: (await tools.shell({command: "sed s/old/newer/ a"})).output})`, "new file in the root",
-		throughFile + `return (await tools.write({path: "a", content: text})).size`, "40960",
+		`await tools.write({path: "a", content: (await tools.shell({command: "sed s/old/newer/ a"})).output})`, "output of a command, redirect it",
+		throughFile("sed s/old/newer/ a") + `return (await tools.write({path: "a", content: text})).size`, "40960",
 	}, lesson{
 		`await tools.write({path: "b", content: "[… 5 bytes …]"})`, "add it with edit",
 		`return (await tools.edit({path: "b", old: "b", new: "[… 5 bytes …]"})).replaced`, "1",
