@@ -108,4 +108,12 @@ func TestAHostInAnotherTimeZone(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, `["`+local+`","04/05/2027, 02:30:00 AM"]`, string(o.Value))
 	}
+
+	const everyHour = `return Array.from({length: 24}, (_, hour) => ["", "Date", "Time"].map(part =>
+		new Date(Date.UTC(2027, 2, 14, hour, 5, 9))["toLocale" + part + "String"]("en", {timeZone: "UTC"})))`
+	want, err := js.New().Run(t.Context(), everyHour, codemode.Bindings{}, codemode.Limits{})
+	require.NoError(t, err)
+	got, err := js.NewInProcess().Run(t.Context(), everyHour, codemode.Bindings{}, codemode.Limits{})
+	require.NoError(t, err)
+	require.JSONEq(t, string(want.Value), string(got.Value))
 }

@@ -16,6 +16,15 @@
   const useExactDigits = "pass a BigInt of the original digits, never of this number. Write 123n, or parse with " +
     "JSON.parse(text, (key, value, {source}) => /^-?\\d{16,}$/.test(source) ? BigInt(source) : value)";
 
+  // The engine formats only local time, which need not be UTC in the host's process.
+  const formatsInUTC = (date) => {
+    const [year, month, day, hour, minute, second] = date.toISOString().match(/\d+/g);
+    const clockHour = String(hour % 12 || 12).padStart(2, "0");
+    const dateText = `${month}/${day}/${year}`;
+    const timeText = `${clockHour}:${minute}:${second} ${hour < 12 ? "AM" : "PM"}`;
+    return { toLocaleString: `${dateText}, ${timeText}`, toLocaleDateString: dateText, toLocaleTimeString: timeText };
+  };
+
   // The engine ignores the arguments of these methods, so it would print another hour, or swap day and month.
   for (const name of ["toLocaleString", "toLocaleDateString", "toLocaleTimeString"]) {
     const format = Date.prototype[name], printsDate = name !== "toLocaleTimeString";
@@ -30,8 +39,7 @@
           "date.getUTCDate(), date.getUTCMonth() + 1 and date.getUTCFullYear(), or use date.toISOString()");
       }
       if (!zone || !this.getTimezoneOffset()) return format.call(this);
-      // In the host's process, local time need not be UTC. Without its Z, the text is read as local.
-      return format.call(new Date(this.toISOString().replace("Z", "")));
+      return formatsInUTC(this)[name];
     });
   }
 
