@@ -34,10 +34,10 @@ CI = test race exhaustive fuzz peers servers sdks browser postgres $(shell sed -
 # These only compile, so they can run beside the tests: see .ci/targets.
 CI_BACKGROUND = vet vet-systems vet-modules installs
 
-ci:
+ci:                  ## the tests and all slow checks; it installs what they need
 	@.ci/targets '$(CI_BACKGROUND)' $(filter-out $(CI_BACKGROUND),$(CI))
 
-vet:
+vet:                 ## gofmt, vet and staticcheck for the main module
 	@test -z "$$(gofmt -l .)" || { echo "not gofmt-ed:"; gofmt -l .; exit 1; }
 	$(call lint,.)
 

@@ -53,6 +53,7 @@
 // The text should say what is missing and how to get it, such as "There are more than these 100
 // orders. Pass offset to get the next ones." The model gets each text of a tool once, even if the
 // program ignores it or fails. Keep the text the same from call to call: the notice has room for 8
-// texts of 300 bytes, and only counts the others. A review that changes the content of a result but
-// not its value drops the value, and this notice with it.
+// texts of 300 bytes, and only counts the others. The value of an MCP tool is its structured content.
+// If [tool.Pipeline.Review] changes only the content of a result, the program gets that content
+// instead of the value, and there is no notice.
 package codemode

@@ -19,7 +19,8 @@ const (
 )
 
 const (
-	cutHeading = "These tools gave the program only a part of a result:"
+	cutHeading = "The program got only a part of these results. " +
+		"That matters if it needed the rest, and has not fetched it:"
 
 	// A program can also drop results on purpose, as Promise.any does.
 	unawaitedHeading = "These calls have succeeded, but the program ended without their results:"

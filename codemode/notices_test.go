@@ -24,7 +24,7 @@ func runWithEcho(t *testing.T, source string) tool.Result {
 
 func TestC9EachCutIsReportedOnce(t *testing.T) {
 	const calls = `for (const leftOut of "aba") delete (await echo({leftOut})).leftOut;`
-	const notice = "\nThese tools gave the program only a part of a result:\n- tools.echo: a\n- tools.echo: b"
+	const notice = "\nThe program got only a part of these results. That matters if it needed the rest, and has not fetched it:\n- tools.echo: a\n- tools.echo: b"
 	r := runWithEcho(t, calls+`return "done"`)
 	assert.Equal(t, "done"+notice, r.Text())
 	assert.False(t, r.IsError)

@@ -240,7 +240,7 @@ type Middleware func(next Handler) Handler
 // An Event is a stage of a call, for [Pipeline.Observe].
 //
 // If a cancel or a deadline stops the resumption that brings a refusal, the call may have no event
-// with the stage [Answered]. Its [Committed] event still has the result [ApprovalRejected].
+// with the stage [Answered]. Its last [Committed] event still has the result [ApprovalRejected].
 type Event struct {
 	Call   *Invocation
 	Stage  Stage

@@ -90,7 +90,7 @@ type Call struct {
 	Asked     time.Time  `json:"asked,omitzero"`
 	Answered  time.Time  `json:"answered,omitzero"`
 	Allowed   bool       `json:"allowed,omitempty"`  // the answer
-	Always    bool       `json:"always,omitempty"`   // the answer also allows later calls of the tool
+	Always    bool       `json:"always,omitempty"`   // the answer also allows other calls of the tool
 	Scope     string     `json:"scope,omitempty"`    // of those calls, see [tool.Verdict]
 	Started   time.Time  `json:"started,omitzero"`   // zero: the body did not run
 	Progress  string     `json:"progress,omitempty"` // the last report of the body

@@ -22,7 +22,8 @@
 // with what its sub-agents may use. See "Sub-agents" in the README of package adapter.
 //
 // When a tool interrupts, later calls that conflict with it interrupt too, with [Held] as their
-// info. They need no answer. After the resume they run in order, and their tools see a first call.
+// info. They need no answer. After the resume they run in order, and GetInterruptState shows their
+// tools a first call. Check that before GetResumeContext, which can report a held call as a target.
 //
 // After a panic of a tool, the calls that have not started never start. The same holds after
 // adk.CancelImmediate, from the moment at which the run reports its error.
@@ -34,7 +35,8 @@
 //   - Rename arguments in ToolArgumentsHandler, and not with ArgumentsAliases.
 //   - In a graph of your own, a resumed tools node gets no message. Give the node a
 //     [compose.WithStatePreHandler] that saves each message in the graph's state, and returns the
-//     saved one if its input is nil. eino's agents already do this.
+//     saved one if its input is nil. The state must survive a checkpoint, so export its field, and
+//     register its type with [schema.Register]. eino's agents restore their messages themselves.
 package kweino
 
 import (
