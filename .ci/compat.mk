@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat 19145941d5fe4728c466c57270b6b9c41ff50112 $(MODULES)
+	.ci/compat 5809be0617d4cc3270bfadef00040ee0c2d9cc06 $(MODULES)
