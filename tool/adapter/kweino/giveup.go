@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync/atomic"
 
+	"github.com/cloudwego/eino/adk"
 	"github.com/cloudwego/eino/callbacks"
 	"github.com/cloudwego/eino/compose"
 	"github.com/cloudwego/eino/schema"
@@ -59,11 +60,22 @@ func onError(ctx context.Context, info *callbacks.RunInfo, _ error) context.Cont
 	return ctx
 }
 
+// givingUpIfCut wraps a call's leave. If a cancel has cut the call's stream, its tool may still be
+// working, and the run may not have reported its error yet.
+func (m *message) givingUpIfCut(leave func(error)) func(error) {
+	return func(err error) {
+		if errors.Is(err, adk.ErrStreamCanceled) {
+			m.givenUp.Store(true) // before the call leaves, or the next one could start beside it
+		}
+		leave(err)
+	}
+}
+
 func (m *message) isGivenUp(ctx context.Context) bool {
 	for run := graphRunIn(ctx); run != nil; run = run.outer {
 		if run.ended.Load() {
 			return true
 		}
 	}
-	return m.panicked.Load()
+	return m.givenUp.Load()
 }

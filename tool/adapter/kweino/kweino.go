@@ -21,12 +21,12 @@
 // For the deep agent, install the guard in its ToolsConfig, and declare "task" with MakesCalls and
 // with what its sub-agents may use. See "Sub-agents" in the README of package adapter.
 //
-// When a tool interrupts, later calls that conflict with it interrupt too, with [Held] as their
-// info. They need no answer. After the resume they run in order, and GetInterruptState shows their
-// tools a first call. Check that before GetResumeContext, which can report a held call as a target.
+// # Interrupts
 //
-// After a panic of a tool, the calls that have not started never start. The same holds after
-// adk.CancelImmediate, from the moment at which the run reports its error.
+// When a tool interrupts, later calls that conflict with it interrupt too, with [Held] as their
+// info. Skip those interrupts, and answer the others by their IDs, as the example of an approval
+// does. The held calls then run in order. To GetInterruptState and GetResumeContext they are first
+// calls, so they can interrupt in their turn, and need another resume.
 //
 // Calls with equal names and arguments can get each other's results if their ids are equal too.
 // After a resume, equal calls can be mixed up even with different ids, and then also take effect out
@@ -37,6 +37,18 @@
 //     [compose.WithStatePreHandler] that saves each message in the graph's state, and returns the
 //     saved one if its input is nil. The state must survive a checkpoint, so export its field, and
 //     register its type with [schema.Register]. eino's agents restore their messages themselves.
+//
+// # Panics and cancels
+//
+// After a panic of a tool, the calls that have not started never start. The same holds after
+// adk.CancelImmediate, from the moment at which it cuts the stream of a call in their message, or
+// the run reports its error. A resume either runs them, or tells the model that they have not run.
+//
+// A tool without a stream keeps its claims until it returns, even after such a cancel. A streaming
+// tool loses them when eino cuts its stream, because the adapter can no longer see its end. If it
+// keeps working, it can overlap conflicting calls of other messages: those of other sessions, of
+// parallel agents, and of a resume. If that would do harm, finish the work before you return the
+// stream, or cancel with adk.CancelAfterToolCalls and without a timeout.
 package kweino
 
 import (
@@ -54,9 +66,6 @@ import (
 	"github.com/keywave-go/keywave/tool/adapter"
 	"github.com/keywave-go/keywave/tool/adapter/internal/hint"
 )
-
-// Held is the info of the interrupt of a call that only waits for another interrupted call.
-const Held = "keywave: this call waits for an earlier call that was interrupted"
 
 var errNoHandler = errors.New("the order of the calls is unknown: pass the result of kweino.Install to WithCallbacks")
 
@@ -112,10 +121,11 @@ func wrap[F ~func(context.Context, *compose.ToolInput) (*Out, error), Out any](n
 			if err != nil {
 				return nil, err
 			}
+			leave = m.givingUpIfCut(leave)
 			returned := false
 			defer func() {
 				if !returned { // before the call leaves, or the next one could start first
-					m.panicked.Store(true)
+					m.givenUp.Store(true)
 				}
 				if _, interrupted := compose.IsInterruptRerunError(err); interrupted {
 					leave(exec.ErrPaused)
@@ -150,8 +160,7 @@ func (n *node) enter(ctx context.Context, in *compose.ToolInput) (context.Contex
 		return nil, nil, &hint.Refusal{Tool: call.Name, Reason: errGivenUp}
 	}
 	if errors.Is(err, exec.ErrPaused) {
-		// At the tool's own address, the tool would take the resume for its approval.
-		err = compose.Interrupt(compose.AppendAddressSegment(ctx, compose.AddressSegmentTool, "keywave"), Held)
+		err = heldInterrupt(ctx)
 	}
 	return inner, leave, err
 }

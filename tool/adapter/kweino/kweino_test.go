@@ -57,11 +57,6 @@ func (s *script) Stream(ctx context.Context, in []*schema.Message, _ ...model.Op
 	return schema.StreamReaderFromArray([]*schema.Message{m}), err
 }
 
-type store map[string][]byte
-
-func (s store) Get(_ context.Context, k string) ([]byte, bool, error) { return s[k], s[k] != nil, nil }
-func (s store) Set(_ context.Context, k string, v []byte) error       { s[k] = v; return nil }
-
 const (
 	streamed scenario.Hazard = "streaming tools"
 	enhanced scenario.Hazard = "enhanced tools"

@@ -27,7 +27,7 @@ type message struct {
 	once  sync.Once
 	order *adapter.Order
 
-	panicked atomic.Bool // one of its tools has
+	givenUp atomic.Bool // one of its tools has panicked, or a cancel has cut the stream of one
 }
 
 // WithMessage returns the context for one Invoke or Stream of a ToolsNode outside of a graph, where
