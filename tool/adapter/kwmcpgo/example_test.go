@@ -51,7 +51,9 @@ func Example() {
 
 	client, conn := net.Pipe()
 	go shop(client)
-	err = guarded.Serve(ctx, conn, conn) // a command calls guarded.ServeStdio(ctx)
+	// Each waiting call occupies a worker, so the default of five can hold up an approved call.
+	workers := server.WithWorkerPoolSize(100)
+	err = guarded.Serve(ctx, conn, conn, workers) // a command calls guarded.ServeStdio(ctx, workers)
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -1,6 +1,6 @@
 // Package kwmcpgo keeps the tool calls of a server on mark3labs/mcp-go safe.
 //
-//	err := kwmcpgo.Install(guard, s).ServeStdio(ctx)
+//	err := kwmcpgo.Install(guard, s).ServeStdio(ctx, server.WithWorkerPoolSize(100))
 //
 // # What holds
 //
@@ -16,7 +16,9 @@
 // HTTP, is a new call.
 //
 // On stdio, mcp-go has five workers, and a call that waits occupies one of them. If all are taken,
-// even an immediate call or such a repeat waits. Pass [server.WithWorkerPoolSize] for more.
+// even an immediate call waits. So if five calls queue up after one that has asked for input, its
+// repeat waits until the two minutes are over, and then runs after them, out of order. Pass
+// [server.WithWorkerPoolSize] for more workers; mcp-go allows up to 100.
 //
 // The guard reads a call's RawArguments if there are any. So a hook or middleware that changes the
 // map Params.Arguments must run before the guard, and also set Params.RawArguments to nil.
