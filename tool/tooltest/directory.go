@@ -9,7 +9,9 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+	"time"
 
+	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/keys"
 )
 
@@ -17,9 +19,17 @@ import (
 // because results can contain it. Its Words are the names of the files, and new.
 //
 // Its Spellings are the absolute paths that a relative one can mean. So a test fails if the tools
-// accept absolute paths, and resolve relative ones from another directory than their keys do.
+// accept absolute paths, and resolve relative ones from another directory than their keys do. If
+// your tools demand absolute paths, begin those in the examples with Spellings(".")[0], which is
+// the directory. The test then also tries the absolute paths of the Words.
+//
+// In every world, all files and folders start with the same modification time, from just before
+// the call of Directory. Symbolic links do not. Writes that overlap can end in any order, so if a
+// tool lists files by time, let Normalize sort that listing, and remove any times or ages.
 func Directory(files fs.FS) World[*keys.Root] {
 	dir := filepath.Join(os.TempDir(), "tooltest-"+rand.Text())
+	// A write must get a later time, also on a file system that rounds times to two seconds.
+	modified := time.Now().Add(-2 * time.Second)
 	words := []string{"new"}
 	var folders []string
 	walked := fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
@@ -51,6 +61,9 @@ func Directory(files fs.FS) World[*keys.Root] {
 			if err := os.CopyFS(dir, files); err != nil {
 				return nil, errors.Join(err, os.RemoveAll(dir))
 			}
+			if err := setTimes(dir, modified); err != nil {
+				return nil, errors.Join(err, os.RemoveAll(dir))
+			}
 			root, err := keys.OpenRoot(dir)
 			if err != nil {
 				return nil, errors.Join(err, os.RemoveAll(dir))
@@ -60,6 +73,48 @@ func Directory(files fs.FS) World[*keys.Root] {
 		Digest: digest,
 		Close:  func(root *keys.Root) error { return errors.Join(root.Close(), os.RemoveAll(dir)) },
 	}
+}
+
+// setTimes gives one time to a directory and to everything in it.
+func setTimes(dir string, modified time.Time) error {
+	return filepath.WalkDir(dir, func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if entry.Type() == fs.ModeSymlink { // Chtimes would change its target, which can be outside.
+			return nil
+		}
+		return os.Chtimes(name, modified, modified)
+	})
+}
+
+// absoluteWords returns the absolute paths of the examples and of the Words, if the world is a
+// directory and an example has such a path into it. Its tools may accept no relative ones.
+func (w World[W]) absoluteWords(examples []tool.Call) (paths []string) {
+	for _, example := range examples {
+		texts := scalarsIn(decode(example.Arguments))
+		paths = append(paths, filter(texts, filepath.IsAbs)...)
+	}
+	if len(paths) == 0 || w.Spellings == nil {
+		return nil
+	}
+	folders := w.Spellings(".")
+	if len(folders) == 0 {
+		return nil
+	}
+	dir := folders[0]
+	paths = filter(paths, func(name string) bool { // A text such as "// a comment" is absolute too.
+		relative, err := filepath.Rel(dir, name)
+		return err == nil && filepath.IsLocal(relative)
+	})
+	if len(paths) == 0 {
+		return nil
+	}
+	for _, word := range w.Words {
+		paths = append(paths, w.Spellings(word)...)
+	}
+	// Given the directory itself, a tool could remove the world, or write a backup beside it.
+	return filter(paths, func(name string) bool { return filepath.Clean(name) != dir })
 }
 
 // meanings returns the files that a relative path names from any of the folders. If there are none,

@@ -74,6 +74,7 @@
 //
 // Check is unlikely to reach the following cases by itself, so add an example for each of them:
 //
+//   - Each action of a tool that has several. See "Tools with several actions" below.
 //   - A call that needs a value that appears neither in the state nor in a result. That can be an
 //     amount that crosses a limit, a choice that only the argument's description lists, or a list
 //     of several items that are valid together.
@@ -99,4 +100,16 @@
 //
 // A tool that claims too much passes the test, because that costs only time. To look for such
 // tools, see [World.HintWideClaims].
+//
+// # Tools with several actions
+//
+// An editor's insert needs other arguments than its view. With only an example of view, the test
+// can pass although insert claims no write. So the log names up to 20 actions of each tool that
+// have no example in [World.Examples]. That never fails the test.
+//
+// The actions are the values of a top-level argument named action, command, method, op or
+// operation, in lower case. Check finds them in the schema's enum or const, also through $ref,
+// anyOf, oneOf and allOf. If the schema lists none and the examples have only one value, the log
+// asks for the others, unless the argument is command, as in a shell. Actions that a tool selects
+// in another way need examples too, but the log does not mention them.
 package tooltest

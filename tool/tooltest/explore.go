@@ -34,8 +34,9 @@ func (c *checker[W]) explore(t rapid.TB) {
 	seeds := slices.Concat(examples, invented)
 	c.addProbes(c.probe(t, invented, seeds))
 
+	words := slices.Concat(c.world.absoluteWords(examples), c.world.Words)
 	v := varier{
-		vocabulary: newVocabulary(c.probes, c.rawState, c.world.Words),
+		vocabulary: newVocabulary(c.probes, c.rawState, words),
 		values:     c.world.Values,
 		spellings:  c.world.Spellings,
 	}

@@ -15,8 +15,8 @@ type World[W any] struct {
 	// New returns a fresh world. All worlds must start with the same state. A test makes some
 	// thousands of them, but only one at a time, so New can also reset a shared server. The
 	// test fails if the digest shows that a world has kept changes from the previous one. New can
-	// empty a slice or a map in place, but should assign nil if a call can turn it from nil to
-	// empty or back, because that looks like such a change.
+	// empty a slice or a map in place, as with s = s[:0]. If the test then reports that it was nil
+	// in one world and empty in another, assign nil instead.
 	New func() (W, error)
 
 	// Digest returns everything that calls can change, as text in a fixed order. JSON gives the
@@ -33,9 +33,13 @@ type World[W any] struct {
 	// Values are the values of arguments with these names, where Words do not fit, such as dates.
 	Values map[string][]any
 
-	// Examples are calls that succeed in a fresh world, or after the examples before them. One for
-	// each tool is usually enough. Write them in the test, or take them from recorded responses
-	// with [tool.ParseCalls]. The first 20 different examples of each tool are used.
+	// Examples are calls that succeed in a fresh world, or after the examples before them. Write
+	// them in the test, or take them from recorded responses with [tool.ParseCalls]. The first 20
+	// different examples of each tool are used.
+	//
+	// Give one for each action of each tool, such as an editor's view, create and insert. Actions
+	// need different arguments, so the test seldom gets from one to another. An action that waits
+	// must return at once in the test, because it runs hundreds of times.
 	//
 	// If an example needs earlier ones, such as a sign-in, the search also runs in worlds that start
 	// after those. It does so for up to five such states, and each takes about as long again.
@@ -82,9 +86,10 @@ type World[W any] struct {
 // their examples, and says so in the log.
 //
 // A passing test can still miss a mistake, as the package's documentation explains. With -v, Check
-// logs the examples that fail, and how many records each tool has changed. Read that log, because a
-// mistake can hide in a tool that has changed only a few records. If the digest is JSON, the log
-// tells records apart by their paths. Otherwise it takes each line for a record.
+// logs the examples that fail, the actions that have no example, and how many records each tool has
+// changed. Read that log, because a mistake can hide in such an action, or in a tool that has
+// changed only a few records. If the digest is JSON, the log tells records apart by their paths.
+// Otherwise it takes each line for a record.
 //
 // The flags of package rapid apply: -rapid.checks sets the number of random messages, 100 by
 // default. Rapid keeps those that have failed in testdata/rapid.
@@ -99,6 +104,7 @@ func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, e
 	}
 	all.try(t, fresh.trySequences) // last, because a long message makes it hard to name the right tool
 	logReach(t, fresh.source.tools, all.probes())
+	logActions(t, fresh.source.tools, fresh.examples(t))
 	if world.HintWideClaims {
 		fresh.hintWideClaims(t)
 	}

@@ -26,7 +26,7 @@ type term struct {
 	text       string
 	shape      string
 	arguments  []string        // the names of the arguments that have this value in examples
-	listed     bool            // it is among World.Words
+	listed     bool            // it is among World.Words or their absolute paths
 	neighbours map[string]bool // the words directly before and after it in the fresh state
 }
 

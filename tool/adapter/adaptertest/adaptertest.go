@@ -21,7 +21,10 @@ import (
 // Check is [tooltest.Check] for the declarations and tools that host returns for a fresh world.
 // It fails with a small message of calls if a tool uses more than it declares.
 //
-// It also fails for misspelt names: if the rule for a tool names an argument that is not in its
+// Give [tooltest.World.Examples] a call for each action of each tool, because the test seldom finds
+// the arguments of another action by itself. An action that waits must return at once in the test.
+//
+// Check also fails for misspelt names: if the rule for a tool names an argument that is not in its
 // schema, or if a declaration matches no tool while a tool has no declaration.
 //
 // ContextFuncs, RootContext and the tools get the context of [tooltest.World.Context]. With
