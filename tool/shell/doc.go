@@ -29,8 +29,9 @@
 //
 //	{"output": "FAIL\n", "exitCode": 1}
 //
-// which also has "timedOut" or "killedBackground" if they are true. If the output is longer than
-// 32 KiB, "leftOut" has a text that says how to get all of it. If a command is cancelled, the
+// which also has "timedOut" or "killedBackground" if they are true. In those cases, and if the
+// output is longer than 32 KiB, "leftOut" says what is missing. codemode shows that text to the
+// model even if a program ignores it. An exit code gets no such text. If a command is cancelled, the
 // error contains its output so far. If a command or its background jobs were killed, the call
 // counts as failed for [tool.Pipeline.SkipDependents].
 //

@@ -20,13 +20,38 @@ type output struct {
 	ExitCode         int    `json:"exitCode"`
 	TimedOut         bool   `json:"timedOut,omitempty"`
 	KilledBackground bool   `json:"killedBackground,omitempty"`
-	LeftOut          string `json:"leftOut,omitempty" jsonschema:"set if the command prints more than 32 KiB: you get only a part"`
+	LeftOut          string `json:"leftOut,omitempty" jsonschema:"set if the command times out, leaves background jobs, or prints more than 32 KiB: you may get only a part"`
 
 	condensed string // what the model reads in place of Output, if that differs
 }
 
 const outputLeftOut = "An output was longer than 32 KiB, so a part is missing. If you need all of it, " +
 	clip.WholeOutput + "."
+
+const jobsLeftOut = "A command has ended, and the jobs that it left in the background were killed. " +
+	"That is fine for a server that it has already used. If a job must finish, wait for it in the same command."
+
+// missing returns the text of LeftOut. Most programs read only Output, so the model would not learn
+// of a kill otherwise. codemode shows 300 bytes of the text, so a second cause gets few words, and
+// the command comes last.
+func (out output) missing(command string, timeout time.Duration, isTooLong bool) string {
+	switch {
+	case out.TimedOut:
+		text := fmt.Sprintf("A command was ended after %v s, before it had finished. "+
+			"If it is safe to repeat, a larger timeout can help.", timeout.Seconds())
+		if isTooLong {
+			text += " Its output was also cut to 32 KiB."
+		}
+		return fmt.Sprintf("%s The command begins with %q.", text, clip.Shorten(command, 100))
+	case isTooLong && out.KilledBackground:
+		return outputLeftOut + " Background jobs were killed."
+	case isTooLong:
+		return outputLeftOut
+	case out.KilledBackground:
+		return jobsLeftOut
+	}
+	return ""
+}
 
 // add adds text to the end of the output.
 func (out *output) add(text string) {

@@ -45,9 +45,7 @@ func run(ctx context.Context, bash, dir, command string, o options) (output, err
 	killed := unwatch()
 	stop()
 	out.Output, out.condensed = text.result()
-	if text.isTooLong() {
-		out.LeftOut = outputLeftOut
-	}
+	out.LeftOut = out.missing(command, o.timeout, text.isTooLong())
 	soFar := cmp.Or(out.condensed, out.Output)
 	var exit *osexec.ExitError
 	switch {

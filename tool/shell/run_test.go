@@ -117,7 +117,7 @@ func TestOnlyRealBackgroundProcessesAreMentioned(t *testing.T) {
 	}
 	for _, command := range left {
 		r := runCommand(t, t.Context(), root, arguments{Command: command})
-		assert.JSONEq(t, `{"output": "", "exitCode": 0, "killedBackground": true}`, string(r.Value))
+		assert.JSONEq(t, `{"output": "", "exitCode": 0, "killedBackground": true, "leftOut": "`+jobsLeftOut+`"}`, string(r.Value))
 		gone(t, root)
 	}
 	for _, command := range []string{"cmp <(echo) <(echo)", "true & wait", "(true &)"} {
