@@ -65,6 +65,16 @@ func TestC9SuccessfulCallsThatTheProgramHasMissed(t *testing.T) {
 	}
 }
 
+func TestC9TheNumbersOfMissedCallsAreBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const source = `const slow = tools.read({path: "a", ms: 60000});
+			for (let i = 0; i < 199; i++) tools.read({path: "b"});
+			return slow`
+		r := run(t, new(tool.Pipeline), newJournal().tools(t), codemode.Options{}, source)
+		assert.Regexp(t, `\n- tools.read: 199 calls, numbers 2, 3, [\d, ]{1,300}… \(\d+ more bytes\)\n`, r.Text())
+	})
+}
+
 func TestC9AProgramThatDoesNothing(t *testing.T) {
 	const main = `async function main() { await echo(1) };`
 	r := runWithEcho(t, main)

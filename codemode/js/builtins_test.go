@@ -66,9 +66,9 @@ func TestErrors(t *testing.T) {
 
 func TestAValueIsRightOrThrows(t *testing.T) {
 	for expression, want := range map[string]string{
-		`btoa(12345) + btoa(undefined) + btoa("\0\xff")`: "MTIzNDU=dW5kZWZpbmVkAP8=",
-		`btoa("\u0100")`: "InvalidCharacterError",
-		`btoa()`:         "TypeError",
+		`btoa(12345) + btoa("\0\xff")`: "MTIzNDU=AP8=",
+		`btoa("\u0100")`:               "InvalidCharacterError",
+		`btoa()`:                       "TypeError",
 
 		`date.toLocaleString()`:                                     "04/05/2027, 02:30:00 AM",
 		`date.toLocaleString("en-US", {timeZone: "Etc/UTC"})`:       "04/05/2027, 02:30:00 AM",
@@ -89,8 +89,39 @@ func TestAValueIsRightOrThrows(t *testing.T) {
 	}
 }
 
+func TestBtoaRefusesOnlyWhatHasNoMeaningfulText(t *testing.T) {
+	const refused = "TypeError: btoa needs a text, not "
+	for value, want := range map[string]string{
+		`{}.text`:            refused + "undefined",
+		`null`:               refused + "null",
+		`{}.user + {}.key`:   refused + "NaN",
+		`{text: "a"}`:        refused + "this Object",
+		`Promise.resolve()`:  refused + "this Promise",
+		`"a".trim`:           refused + "this Function",
+		`Uint8Array.of(104)`: refused + "this Uint8Array",
+		`new ArrayBuffer(1)`: refused + "this ArrayBuffer",
+		`[104, 105]`:         refused + "this Array",
+		`["a", {}]`:          refused + "this Array",
+
+		`""`:                    "",
+		`[]`:                    "",
+		`0`:                     "0",
+		`12n`:                   "12",
+		`false`:                 "false",
+		`"[object String]"`:     "[object String]",
+		`["a", 1]`:              "a,1",
+		`new Error("a")`:        "Error: a",
+		`{toString: () => "a"}`: "a",
+	} {
+		source := `try { return atob(btoa(` + value + `)) } catch (e) { return String(e).split(".")[0] }`
+		o, err := js.NewInProcess().Run(t.Context(), source, codemode.Bindings{}, codemode.Limits{})
+		require.NoError(t, err)
+		require.Equal(t, `"`+want+`"`, string(o.Value), value)
+	}
+}
+
 func TestAHostInAnotherTimeZone(t *testing.T) {
-	const zone = "EST5"
+	const zone = "EST5EDT,M3.2.0,M11.1.0"
 	if os.Getenv("TZ") != zone { // the engine reads the environment only once
 		executable, err := os.Executable()
 		require.NoError(t, err)
@@ -102,7 +133,7 @@ func TestAHostInAnotherTimeZone(t *testing.T) {
 	}
 	const source = `return [undefined, "UTC"].map(timeZone => new Date("2027-04-05T02:30Z").toLocaleString("en", {timeZone}))`
 	for local, runtime := range map[string]codemode.Runtime{
-		"04/05/2027, 02:30:00 AM": js.New(), "04/04/2027, 09:30:00 PM": js.NewInProcess(),
+		"04/05/2027, 02:30:00 AM": js.New(), "04/04/2027, 10:30:00 PM": js.NewInProcess(),
 	} {
 		o, err := runtime.Run(t.Context(), source, codemode.Bindings{}, codemode.Limits{})
 		require.NoError(t, err)

@@ -28,7 +28,8 @@
 // and:
 //
 //   - tools, with a function for each tool, and ToolCallError, with which a call fails;
-//   - console, setTimeout, setInterval, queueMicrotask, atob, and btoa, which takes only Latin-1.
+//   - console, setTimeout, setInterval, queueMicrotask, atob, and btoa, which takes only Latin-1,
+//     and throws for values without a meaningful text, such as undefined, a plain object or bytes.
 //
 // There is no file, network, process or module, and no eval. Each program has an engine of its own, so that one that
 // overwrites a built-in function harms only itself. A program ends when its function returns. It fails if nothing can

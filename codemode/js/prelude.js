@@ -43,9 +43,24 @@
     });
   }
 
-  const btoa = (...values) => {
-    if (values.length === 0) throw new TypeError("btoa needs a text");
-    const text = `${values[0]}`;
+  // hasText reports whether a value means something as a string, unlike "undefined",
+  // "[object Object]", or "104,105" for bytes. Node encodes those too, which hides a mistake.
+  const hasText = (value) => {
+    if (value === undefined || value === null || Number.isNaN(value)) return false;
+    if (typeof value === "function" || ArrayBuffer.isView(value)) return false;
+    if (isArray(value)) {
+      const looksLikeBytes = value.length > 0 && value.every(isInteger);
+      return !looksLikeBytes && value.every(hasText);
+    }
+    return typeof value === "string" || `${value}` !== tag.call(value);
+  };
+
+  const btoa = (value) => {
+    if (!hasText(value)) {
+      const given = value ? `this ${kindOf(value)}` : value;
+      throw new TypeError(`btoa needs a text, not ${given}. For bytes, use new Uint8Array(bytes).toBase64()`);
+    }
+    const text = `${value}`;
     if (/[^\0-\xff]/.test(text)) {
       const error = new Error("btoa takes only Latin-1: to encode UTF-8, use btoa(unescape(encodeURIComponent(text)))");
       throw hide(error, "name", "InvalidCharacterError");

@@ -86,6 +86,21 @@ func TestTheAdviceForACutOutputLosesNothing(t *testing.T) {
 	assert.NoFileExists(t, filepath.Join(dir, "whole"))
 }
 
+func TestTheAdviceForAKilledCommandLetsItFinish(t *testing.T) {
+	needProgram(t, "sleep")
+	outputOf := func(command string, timeout int) string {
+		return fmt.Sprintf(`return (await tools.shell({command: %q, timeout: %d})).output`, command, timeout)
+	}
+	follow(t, nil, lesson{
+		outputOf("sleep 1000", 1),
+		`ended after 1 s, before it had finished. If it is safe to repeat, a larger timeout can help. The command begins with "sleep 1000".`,
+		outputOf("sleep 1.1; printf FAIL; exit 1", 600), "FAIL",
+	}, lesson{
+		outputOf("sleep 1000 >log 2>&1 &", 600), "wait for it in the same command",
+		outputOf("(sleep 0.1; printf built) & wait", 600), "built",
+	})
+}
+
 func TestTheAdviceForUnfinishedWorkFinishesIt(t *testing.T) {
 	const main = `const f = async path => { await tools.list(); await tools.write({path, content: ""}) };
 		const count = async () => (await tools.list()).entries.length;
@@ -113,6 +128,9 @@ func TestTheAdviceForWrongValuesGivesTheRightOnes(t *testing.T) {
 	follow(t, nil, lesson{
 		given + `btoa(text)`, encode,
 		given + encode, "eyJpZCI6OTAwNzE5OTI1NDc0MDk5Mywi4oKsIjoxLjV9",
+	}, lesson{
+		`return btoa([104, 105])`, "new Uint8Array(bytes).toBase64()",
+		`return new Uint8Array([104, 105]).toBase64()`, "aGk=",
 	}, lesson{
 		given + `tools.list(JSON.parse(text))`, parse,
 		given + parse, `{"id":9007199254740993,"€":1.5}`,
