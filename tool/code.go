@@ -64,7 +64,10 @@ var endings = map[Code]string{
 	ProgramFailed:       "failed",
 }
 
-const mayHaveEffect = "It may have had an effect: check before you try again."
+const (
+	noEffect      = "Nothing was done."
+	mayHaveEffect = "It may have had an effect: check before you try again."
+)
 
 // ended returns the result of a call that has ended with a code. The text names the reason and says whether the call may have
 // had an effect.
@@ -78,7 +81,7 @@ func ended(c Code, name string, reason any) Result {
 			how += " (" + why + ")"
 		}
 	}
-	effect := "Nothing was done."
+	effect := noEffect
 	if c.MayHaveRun() {
 		effect = mayHaveEffect
 	}
@@ -88,10 +91,33 @@ func ended(c Code, name string, reason any) Result {
 	return Result{Code: c, IsError: true, Content: []Block{{Text: name + " " + how + ". " + effect}}}
 }
 
-// isOwnRefusal reports whether a stored result is one that [ended] has written for a call that did
-// not run. The code alone cannot tell, because middleware can use it with a text that needs a review.
+// needsReview reports whether a stored result has anything that keywave has not written itself. The
+// code alone cannot tell, because middleware can use it too.
+func (r Result) needsReview(name string) bool {
+	hasMoreThanText := len(r.Content) > 1 || len(r.Notes) > 0 || len(r.Value) > 0 || len(r.Meta) > 0
+	switch {
+	case r.Code == "" || hasMoreThanText:
+		return true
+	case len(r.Content) == 0:
+		return false
+	}
+	return r.Code.MayHaveRun() || !r.isOwnRefusal(name)
+}
+
+// isOwnRefusal reports whether a result's text has the form that [ended] gives to a refusal.
 func (r Result) isOwnRefusal(name string) bool {
-	return !r.Code.MayHaveRun() && strings.HasPrefix(r.Text(), name+" "+endings[NotRun])
+	const end = ". " + noEffect
+	text := r.Text()
+	start := name + " " + endings[r.Code]
+	if r.Code == UnknownTool || r.Code == InvalidArguments { // details follow
+		return strings.HasPrefix(text, start+end)
+	}
+	external := name + " " + endings[NotRun] // see askedQuestion.rejection
+	hasReason := strings.HasPrefix(text, start+" (") || strings.HasPrefix(text, external+" (")
+	if hasReason {
+		return strings.HasSuffix(text, ")"+end)
+	}
+	return text == start+end
 }
 
 // certainFailure returns the result of a call for which the policy has returned [Fail].

@@ -310,8 +310,12 @@ type message struct {
 // committed: they only count for the budget.
 //
 // A result that has only a code gets the text of that code: [Interrupted] for a call whose body had started, and [NotRun] for
-// one whose body had not. Review sees all other results, except those in which keywave itself says
-// that the call was not run, as after a rejection.
+// one whose body had not. Review does not see such a result, a pending one, or keywave's own
+// refusal of a call, as after a rejection. It sees all others.
+//
+// A stored result does not say who wrote it. So a refusal by [Middleware] also skips Review if it
+// has nothing but a code and keywave's own wording, such as "pay was not run: it is not allowed
+// (any reason). Nothing was done." With [UnknownTool] and [InvalidArguments], more text can follow.
 func (p *Pipeline) Finish(ctx context.Context, t Tools, calls []Call, results []Result, committed int) ([]Result, error) {
 	if len(results) != len(calls) || committed < 0 || committed > len(calls) {
 		return nil, fmt.Errorf("finish: %d calls have %d results, %d of them committed", len(calls), len(results), committed)
@@ -329,8 +333,7 @@ func (p *Pipeline) Finish(ctx context.Context, t Tools, calls []Call, results []
 		}
 		j := &job{lane: l, message: m, made: time.Now(), name: c.Name, call: &Invocation{Index: i, Call: c}}
 		j.ending.result = r
-		hasOnlyCode := results[i].Code != "" && len(results[i].Content) == 0
-		j.ending.reviewable = !hasOnlyCode && !r.isOwnRefusal(c.Name)
+		j.ending.reviewable = results[i].needsReview(c.Name)
 		if r.Code == Pending {
 			j.ending.result.Pending, j.ending.reviewable = results[i].Pending, false
 		}

@@ -199,6 +199,51 @@ func TestFinishReviewsTheTextsOfToolsAndMiddlewareButNoRefusal(t *testing.T) {
 		assert.Equal(t, "reviewed", finish(tool.Text(refusal.Text())).Text(), "from a tool")
 		assert.Equal(t, "reviewed", finish(tool.Result{Code: code, Content: tool.Text("secret").Content}).Text())
 	}
+
+	own := finish(tool.Result{Code: tool.Denied})
+	secret := tool.Text("secret").Content
+	for _, r := range []tool.Result{
+		tool.Text("a was not run: secret"),
+		tool.Text("a was not run: secret. Nothing was done."),
+		tool.Text("a was not run: it is not allowed (secret)"),
+		tool.Text(own.Text() + " secret"),
+		{Notes: []tool.Note{{Content: secret}}},
+		{Content: own.Content, Notes: []tool.Note{{Content: secret}}},
+		{Content: own.Content, Value: []byte(`"secret"`)},
+		{Content: own.Content, Meta: []byte(`"secret"`)},
+	} {
+		r.Code = tool.Denied
+		assert.Equal(t, "reviewed", finish(r).Text(), "%+v", r)
+	}
+	unknown := finish(tool.Result{Code: tool.UnknownTool})
+	unknown.Content = append(unknown.Content, secret...)
+	assert.Equal(t, "reviewed", finish(unknown).Text(), "with a second block")
+	assert.Equal(t, "reviewed", finish(tool.Result{Code: tool.InvalidArguments, Content: secret}).Text())
+	assert.Equal(t, "reviewed", finish(tool.Result{}).Text(), "a tool's empty result")
+}
+
+func TestFinishKnowsTheRefusalsOfARun(t *testing.T) {
+	body := func(context.Context, file) (string, error) { return "done", nil }
+	tools := newSet(t, newTool(t, tool.Spec[file, string]{Name: "a", Run: body}))
+	p := &tool.Pipeline{
+		Policy: func(context.Context, *tool.Invocation) (tool.Verdict, error) {
+			return tool.Verdict{Action: tool.Deny, Reason: "No (never). Nothing was done.\nReally"}, nil
+		},
+		Review: func(context.Context, *tool.Invocation, tool.Result) (tool.Result, error) {
+			return tool.Text("reviewed"), nil
+		},
+	}
+	message := []tool.Call{
+		{Name: "a", Arguments: `{"path":"x"}`}, {Name: "a", Arguments: `{"path":1}`}, {Name: "b"}, {Name: "a", CutOff: true},
+	}
+	refusals, err := p.Run(t.Context(), tools, message)
+	require.NoError(t, err)
+	finished, err := p.Finish(t.Context(), tools, message, refusals, 0)
+	require.NoError(t, err)
+	for i, code := range []tool.Code{tool.Denied, tool.InvalidArguments, tool.UnknownTool, tool.CutOff} {
+		assert.Equal(t, code, finished[i].Code)
+	}
+	assert.Equal(t, refusals, finished)
 }
 
 // A call keeps the claims that it has waited for.
