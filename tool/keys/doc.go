@@ -29,8 +29,10 @@
 // below the root (PROGRA~1), devices (NUL) and streams (a:b) are errors.
 //
 // Names cannot tell everything. Several hard links of a file have several keys, and so has a directory that is mounted
-// twice. A directory can treat letter case in another way than the root that contains it. Close these gaps with claims on the
-// tree above: [plan.Claim.Tree].
+// twice. A directory can treat letter case in another way than the root that contains it. A claim
+// on a directory covers the symbolic links in it, but not their targets elsewhere, which a search
+// that follows links also reads. Close these gaps with a claim on a tree that contains all those
+// places: [plan.Claim.Tree].
 //
 // # When an earlier call changes a path
 //
