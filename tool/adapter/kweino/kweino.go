@@ -42,7 +42,10 @@
 //
 // After a panic of a tool, the calls that have not started never start. The same holds after
 // adk.CancelImmediate, from the moment at which it cuts the stream of a call in their message, or
-// the run reports its error. A resume either runs them, or tells the model that they have not run.
+// the run reports its error. That requires ToolCallMiddlewares to pass on adk.ErrStreamCanceled,
+// and for the calls of a sub-agent, a cancel with adk.WithRecursive. A resume after such a cancel
+// can repeat the whole message, including calls that had finished. If it does not run a call that
+// was queued, the model is told so.
 //
 // A tool without a stream keeps its claims until it returns, even after such a cancel. A streaming
 // tool loses them when eino cuts its stream, because the adapter can no longer see its end. If it
