@@ -21,15 +21,17 @@ import (
 // Its Spellings are the absolute paths that a relative one can mean. So a test fails if the tools
 // accept absolute paths, and resolve relative ones from another directory than their keys do. If
 // your tools demand absolute paths, begin those in the examples with Spellings(".")[0], which is
-// the directory. The test then also tries the absolute paths of the Words.
+// the directory. The test then also tries the absolute paths of the Words below it. If a tool
+// derives a name, such as that of a backup, add an example that reads that file.
 //
-// In every world, all files and folders start with the same modification time, from just before
-// the call of Directory. Symbolic links do not. Writes that overlap can end in any order, so if a
-// tool lists files by time, let Normalize sort that listing, and remove any times or ages.
+// In every world, everything but symbolic links starts with the same modification time, an hour
+// before the call of Directory. So files grow older during a test: if a result has their exact
+// ages, let Normalize remove those. Also let it sort a listing that is ordered by time, because
+// writes that overlap can end in any order.
 func Directory(files fs.FS) World[*keys.Root] {
 	dir := filepath.Join(os.TempDir(), "tooltest-"+rand.Text())
-	// A write must get a later time, also on a file system that rounds times to two seconds.
-	modified := time.Now().Add(-2 * time.Second)
+	// The files still count as recent, but an age such as "an hour ago" stays the same for long.
+	modified := time.Now().Add(-time.Hour)
 	words := []string{"new"}
 	var folders []string
 	walked := fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {

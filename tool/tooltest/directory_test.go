@@ -3,9 +3,11 @@ package tooltest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 	"testing/fstest"
 	"time"
@@ -30,36 +32,36 @@ func callWithPath(name string, elements ...string) tool.Call {
 	return tool.Call{Name: name, Arguments: encode(pathArgs{filepath.Join(elements...)})}
 }
 
-// shallowListing returns tools that demand absolute paths. The listing claims only its folder.
-func shallowListing(root *keys.Root, dir string) ([]*tool.Tool, error) {
-	list, listErr := tool.New(tool.Spec[pathArgs, int]{
-		Name: "list",
-		Classify: func(in pathArgs) (plan.Call, error) {
-			call, err := root.Reads(in.Path)
-			for i := range call.Claims {
-				call.Claims[i].Tree = false
-			}
-			return call, err
-		},
-		Run: func(_ context.Context, in pathArgs) (int, error) {
-			name, err := filepath.Rel(dir, in.Path)
+// onAbsolutePath returns a tool that refuses relative paths.
+func onAbsolutePath[Out any](name, dir string, claims func(...string) (plan.Call, error), run func(string) (Out, error)) (*tool.Tool, error) {
+	return tool.New(tool.Spec[pathArgs, Out]{
+		Name:     name,
+		Classify: func(in pathArgs) (plan.Call, error) { return claims(in.Path) },
+		Run: func(_ context.Context, in pathArgs) (out Out, err error) {
+			relative, err := filepath.Rel(dir, in.Path)
 			if err != nil {
-				return 0, err
+				return out, err
 			}
-			entries, err := fs.ReadDir(root.FS(), filepath.ToSlash(name))
-			return len(entries), err
+			return run(filepath.ToSlash(relative))
 		},
 	})
-	write, writeErr := tool.New(tool.Spec[pathArgs, string]{
-		Name:     "write",
-		Classify: func(in pathArgs) (plan.Call, error) { return root.Writes(in.Path) },
-		Run: func(_ context.Context, in pathArgs) (string, error) {
-			name, err := filepath.Rel(dir, in.Path)
-			if err != nil {
-				return "", err
-			}
-			return "done", root.WriteFile(name, []byte("text"), 0o600)
-		},
+}
+
+// shallowListing returns a write, and a listing that claims only its folder.
+func shallowListing(root *keys.Root, dir string) ([]*tool.Tool, error) {
+	withoutTree := func(paths ...string) (plan.Call, error) {
+		call, err := root.Reads(paths...)
+		for i := range call.Claims {
+			call.Claims[i].Tree = false
+		}
+		return call, err
+	}
+	list, listErr := onAbsolutePath("list", dir, withoutTree, func(name string) (int, error) {
+		entries, err := fs.ReadDir(root.FS(), name)
+		return len(entries), err
+	})
+	write, writeErr := onAbsolutePath("write", dir, root.Writes, func(name string) (string, error) {
+		return "done", root.WriteFile(name, []byte("text"), 0o600)
 	})
 	return []*tool.Tool{list, write}, errors.Join(listErr, writeErr)
 }
@@ -76,6 +78,40 @@ func TestAbsoluteExamplesFindAListingThatClaimsOnlyItsFolder(t *testing.T) {
 			assert.Contains(t, report, "claims too little", "list %s, write %s", listed, written)
 		}
 	}
+}
+
+func TestAnExampleThatReadsABackupFindsItsMissingClaim(t *testing.T) {
+	world := Directory(project)
+	dir := world.Spellings(".")[0]
+	world.Examples = []tool.Call{
+		callWithPath("read", dir, "a.txt"), callWithPath("backup", dir, "a.txt"), callWithPath("read", dir, "a.txt.bak"),
+	}
+	tools := func(root *keys.Root) ([]*tool.Tool, error) {
+		read, readErr := onAbsolutePath("read", dir, root.Reads, root.ReadFile)
+		backup, backupErr := onAbsolutePath("backup", dir, root.Writes, func(name string) (string, error) {
+			return "done", root.WriteFile(name+".bak", []byte("text"), 0o600)
+		})
+		return []*tool.Tool{read, backup}, errors.Join(readErr, backupErr)
+	}
+	report := failing.Report(t, func(t testing.TB) { Check(t, world, tools) })
+	assert.Contains(t, report, "claims too little")
+}
+
+func TestAbsolutePathsDoNotDisplaceTheWords(t *testing.T) {
+	type lintArgs struct {
+		Path string `json:"path"`
+		Mode string `json:"mode,omitempty"`
+	}
+	world := Directory(fstest.MapFS{"a.txt": {}, "b.txt": {}, "src/c.txt": {}})
+	world.Words = append(world.Words, "fix")
+	world.Examples = []tool.Call{callWithPath("lint", world.Spellings("a.txt")[0])}
+	c := newChecker(t, world, func(*keys.Root) ([]*tool.Tool, error) {
+		lint, err := tool.New(tool.Spec[lintArgs, string]{
+			Name: "lint", Run: func(context.Context, lintArgs) (string, error) { return "done", nil },
+		})
+		return []*tool.Tool{lint}, err
+	}, nil)
+	assert.Contains(t, c.source.varier.vocabulary.guesses("mode"), "fix")
 }
 
 func TestOnlyAPathIntoTheDirectoryAddsAbsoluteWords(t *testing.T) {
@@ -116,6 +152,24 @@ func TestAllWorldsStartWithTheSameTimes(t *testing.T) {
 		require.NoError(t, world.Close(root))
 	}
 	assert.Len(t, distinct(times), 1)
+}
+
+func TestAToolThatShowsAgesPassesIfNormalizeRemovesThem(t *testing.T) {
+	world := Directory(project)
+	dir := world.Spellings(".")[0]
+	world.Examples, world.Pairs = []tool.Call{callWithPath("age", dir, "a.txt")}, -1
+	age := regexp.MustCompile(`\d+ ns ago`)
+	world.Normalize = func(text string) string { return age.ReplaceAllString(text, "AGE") }
+	Check(t, world, func(root *keys.Root) ([]*tool.Tool, error) {
+		stat, err := onAbsolutePath("age", dir, root.Reads, func(name string) (string, error) {
+			info, err := root.Stat(name)
+			if err != nil {
+				return "", err
+			}
+			return fmt.Sprintf("%d ns ago", time.Since(info.ModTime())), nil
+		})
+		return []*tool.Tool{stat}, err
+	})
 }
 
 func TestTheTargetOfALinkKeepsItsTime(t *testing.T) {

@@ -103,13 +103,13 @@
 //
 // # Tools with several actions
 //
-// An editor's insert needs other arguments than its view. With only an example of view, the test
-// can pass although insert claims no write. So the log names up to 20 actions of each tool that
-// have no example in [World.Examples]. That never fails the test.
+// An editor's insert needs different arguments from its view. With only an example of view, the
+// test can pass although insert claims no write. So the log names up to 20 actions of each tool
+// that have no example in [World.Examples]. That never fails the test.
 //
 // The actions are the values of a top-level argument named action, command, method, op or
 // operation, in lower case. Check finds them in the schema's enum or const, also through $ref,
 // anyOf, oneOf and allOf. If the schema lists none and the examples have only one value, the log
 // asks for the others, unless the argument is command, as in a shell. Actions that a tool selects
-// in another way need examples too, but the log does not mention them.
+// in another way, such as within a list or an object, need examples too, but the log can miss them.
 package tooltest

@@ -34,7 +34,8 @@ func (c *checker[W]) explore(t rapid.TB) {
 	seeds := slices.Concat(examples, invented)
 	c.addProbes(c.probe(t, invented, seeds))
 
-	words := slices.Concat(c.world.absoluteWords(examples), c.world.Words)
+	// The Words come first, because only a few are tried for an argument that an example lacks.
+	words := slices.Concat(c.world.Words, c.world.absoluteWords(examples))
 	v := varier{
 		vocabulary: newVocabulary(c.probes, c.rawState, words),
 		values:     c.world.Values,
