@@ -91,6 +91,7 @@ func TestAValueIsRightOrThrows(t *testing.T) {
 
 func TestBtoaRefusesOnlyWhatHasNoMeaningfulText(t *testing.T) {
 	const refused = "TypeError: btoa needs a text, not "
+	const forBytes = ": for an array of bytes, use new Uint8Array(bytes).toBase64()"
 	for value, want := range map[string]string{
 		`{}.text`:            refused + "undefined",
 		`null`:               refused + "null",
@@ -98,9 +99,9 @@ func TestBtoaRefusesOnlyWhatHasNoMeaningfulText(t *testing.T) {
 		`{text: "a"}`:        refused + "this Object",
 		`Promise.resolve()`:  refused + "this Promise",
 		`"a".trim`:           refused + "this Function",
-		`Uint8Array.of(104)`: refused + "this Uint8Array",
+		`Uint8Array.of(104)`: refused + "this Uint8Array" + forBytes,
 		`new ArrayBuffer(1)`: refused + "this ArrayBuffer",
-		`[104, 105]`:         refused + "this Array",
+		`[0, 255]`:           refused + "this Array" + forBytes,
 		`["a", {}]`:          refused + "this Array",
 
 		`""`:                    "",
@@ -109,11 +110,14 @@ func TestBtoaRefusesOnlyWhatHasNoMeaningfulText(t *testing.T) {
 		`12n`:                   "12",
 		`false`:                 "false",
 		`"[object String]"`:     "[object String]",
+		`[1, 256]`:              "1,256",
+		`[-1]`:                  "-1",
+		`["1"]`:                 "1",
 		`["a", 1]`:              "a,1",
 		`new Error("a")`:        "Error: a",
 		`{toString: () => "a"}`: "a",
 	} {
-		source := `try { return atob(btoa(` + value + `)) } catch (e) { return String(e).split(".")[0] }`
+		source := `try { return atob(btoa(` + value + `)) } catch (e) { return String(e) }`
 		o, err := js.NewInProcess().Run(t.Context(), source, codemode.Bindings{}, codemode.Limits{})
 		require.NoError(t, err)
 		require.Equal(t, `"`+want+`"`, string(o.Value), value)

@@ -43,22 +43,24 @@
     });
   }
 
+  const isByte = (value) => isInteger(value) && value >= 0 && value <= 255;
+  const isBytes = (value) =>
+    ArrayBuffer.isView(value) || (isArray(value) && value.length > 0 && value.every(isByte));
+
   // hasText reports whether a value means something as a string, unlike "undefined",
   // "[object Object]", or "104,105" for bytes. Node encodes those too, which hides a mistake.
   const hasText = (value) => {
     if (value === undefined || value === null || Number.isNaN(value)) return false;
-    if (typeof value === "function" || ArrayBuffer.isView(value)) return false;
-    if (isArray(value)) {
-      const looksLikeBytes = value.length > 0 && value.every(isInteger);
-      return !looksLikeBytes && value.every(hasText);
-    }
+    if (typeof value === "function" || isBytes(value)) return false;
+    if (isArray(value)) return value.every(hasText);
     return typeof value === "string" || `${value}` !== tag.call(value);
   };
 
   const btoa = (value) => {
     if (!hasText(value)) {
       const given = value ? `this ${kindOf(value)}` : value;
-      throw new TypeError(`btoa needs a text, not ${given}. For bytes, use new Uint8Array(bytes).toBase64()`);
+      const advice = isBytes(value) ? ": for an array of bytes, use new Uint8Array(bytes).toBase64()" : "";
+      throw new TypeError(`btoa needs a text, not ${given}${advice}`);
     }
     const text = `${value}`;
     if (/[^\0-\xff]/.test(text)) {
