@@ -91,7 +91,7 @@ func ended(c Code, name string, reason any) Result {
 	return Result{Code: c, IsError: true, Content: []Block{{Text: name + " " + how + ". " + effect}}}
 }
 
-// needsReview reports whether a stored result has anything that keywave has not written itself. The
+// needsReview reports whether a stored result can have something from a tool or middleware. The
 // code alone cannot tell, because middleware can use it too.
 func (r Result) needsReview(name string) bool {
 	hasMoreThanText := len(r.Content) > 1 || len(r.Notes) > 0 || len(r.Value) > 0 || len(r.Meta) > 0
@@ -112,9 +112,10 @@ func (r Result) isOwnRefusal(name string) bool {
 	if r.Code == UnknownTool || r.Code == InvalidArguments { // details follow
 		return strings.HasPrefix(text, start+end)
 	}
-	external := name + " " + endings[NotRun] // see askedQuestion.rejection
-	hasReason := strings.HasPrefix(text, start+" (") || strings.HasPrefix(text, external+" (")
-	if hasReason {
+	if r.Code == ApprovalRejected && !strings.HasPrefix(text, start) {
+		start = name + " " + endings[NotRun] // of an external call: see askedQuestion.rejection
+	}
+	if strings.HasPrefix(text, start+" (") { // a reason follows
 		return strings.HasSuffix(text, ")"+end)
 	}
 	return text == start+end

@@ -310,8 +310,9 @@ type message struct {
 // committed: they only count for the budget.
 //
 // A result that has only a code gets the text of that code: [Interrupted] for a call whose body had started, and [NotRun] for
-// one whose body had not. Review does not see such a result, a pending one, or keywave's own
-// refusal of a call, as after a rejection. It sees all others.
+// one whose body had not. Review does not see such a result, a pending one, or one in which keywave
+// says that a call with a valid name was not run, as after a rejection. It sees all others,
+// including the reason of a policy's [Fail].
 //
 // A stored result does not say who wrote it. So a refusal by [Middleware] also skips Review if it
 // has nothing but a code and keywave's own wording, such as "pay was not run: it is not allowed

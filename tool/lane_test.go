@@ -206,6 +206,7 @@ func TestFinishReviewsTheTextsOfToolsAndMiddlewareButNoRefusal(t *testing.T) {
 		tool.Text("a was not run: secret"),
 		tool.Text("a was not run: secret. Nothing was done."),
 		tool.Text("a was not run: it is not allowed (secret)"),
+		tool.Text("a was not run (secret). Nothing was done."),
 		tool.Text(own.Text() + " secret"),
 		{Notes: []tool.Note{{Content: secret}}},
 		{Content: own.Content, Notes: []tool.Note{{Content: secret}}},
@@ -215,6 +216,10 @@ func TestFinishReviewsTheTextsOfToolsAndMiddlewareButNoRefusal(t *testing.T) {
 		r.Code = tool.Denied
 		assert.Equal(t, "reviewed", finish(r).Text(), "%+v", r)
 	}
+	external := tool.Text("a was not run (it was rejected). Nothing was done.")
+	external.Code = tool.ApprovalRejected
+	assert.Equal(t, external.Text(), finish(external).Text())
+	assert.Equal(t, "reviewed", finish(tool.Result{Code: tool.Withheld, Content: tool.Text("a has run, but its result is withheld. Nothing was done.").Content}).Text())
 	unknown := finish(tool.Result{Code: tool.UnknownTool})
 	unknown.Content = append(unknown.Content, secret...)
 	assert.Equal(t, "reviewed", finish(unknown).Text(), "with a second block")

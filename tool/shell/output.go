@@ -29,7 +29,7 @@ const outputLeftOut = "An output was longer than 32 KiB, so a part is missing. I
 	clip.WholeOutput + "."
 
 const jobsLeftOut = "A command has ended, and the jobs that it left in the background were killed. " +
-	"That is fine for a server that it has already used. If a job must finish, wait for it in the same command."
+	"That is fine for a server that the command has already used. If a job must finish, wait for it in the same command."
 
 // missing returns the text of LeftOut. Most programs read only Output, so the model would not learn
 // of a kill otherwise. codemode shows 300 bytes of the text, so a second cause gets few words, and
