@@ -195,6 +195,7 @@ func TestFinishReviewsTheTextsOfToolsAndMiddlewareButNoRefusal(t *testing.T) {
 	}
 	for _, code := range []tool.Code{tool.ApprovalRejected, tool.Denied, tool.NotRun} {
 		refusal := finish(tool.Result{Code: code})
+		assert.Equal(t, code, refusal.Code)
 		assert.Equal(t, refusal, finish(refusal))
 		assert.Equal(t, "reviewed", finish(tool.Text(refusal.Text())).Text(), "from a tool")
 		assert.Equal(t, "reviewed", finish(tool.Result{Code: code, Content: tool.Text("secret").Content}).Text())

@@ -129,8 +129,9 @@ func TestOnlyAPathIntoTheDirectoryAddsAbsoluteWords(t *testing.T) {
 	} {
 		world.Spellings = spellings
 		assert.Empty(t, wordsFor(dir))
-		assert.Empty(t, wordsFor("a.txt"))
 	}
+	world.Spellings = func(string) []string { panic("it may expect only its own kind of text") }
+	assert.Empty(t, wordsFor("a.txt"))
 }
 
 func TestAllWorldsStartWithTheSameTimes(t *testing.T) {
