@@ -4,7 +4,7 @@ go 1.26.1
 
 require (
 	github.com/cenkalti/backoff/v5 v5.0.3
-	github.com/keywave-go/keywave v0.0.0-20261228024836-1405a5d863b9
+	github.com/keywave-go/keywave v0.0.0-20261228074438-ac152beb4e72
 )
 
 require (
