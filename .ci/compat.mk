@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat 5809be0617d4cc3270bfadef00040ee0c2d9cc06 $(MODULES)
+	.ci/compat 43392b39ad2cf3183272882cc3faeb793b1b229b $(MODULES)
