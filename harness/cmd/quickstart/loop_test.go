@@ -106,6 +106,33 @@ func TestTheLoopSurvivesMishaps(t *testing.T) {
 	oddtools.Chat.TestMishaps(t, host, oddtools.EmptyIDs, oddtools.RepeatedIDs)
 }
 
+func TestTheNoteOfAStopFollowsTheResultsOfTheStoppedTask(t *testing.T) {
+	const note = "[The user has stopped the task above. Do not continue it, unless the next message resumes or amends it.]"
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	pay, err := tool.New(tool.Spec[struct{}, string]{Name: "pay", Run: func(context.Context, struct{}) (string, error) {
+		stop()
+		return "paid", nil
+	}})
+	require.NoError(t, err)
+	tools, err := tool.NewSet(pay)
+	require.NoError(t, err)
+	var request []byte
+	chat := &Chat{client: oddtools.Client(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		request, _ = io.ReadAll(r.Body)
+		message := `{"tool_calls": [{"id": "1", "function": {"name": "pay", "arguments": "{}"}}]}`
+		if ctx.Err() != nil {
+			message = `{"content": "Done."}`
+		}
+		io.WriteString(w, `{"choices": [{"finish_reason": "stop", "message": `+message+`}]}`)
+	}))}
+	chat.add(map[string]string{"role": "user", "content": "Pay."})
+	require.ErrorIs(t, converse(ctx, chat, tools), context.Canceled)
+	chat.add(map[string]string{"role": "user", "content": note + " List."})
+	require.NoError(t, converse(t.Context(), chat, tools))
+	assert.Regexp(t, "Pay.*paid.*has stopped.*List", string(request))
+}
+
 func TestTheLoopGoesOnAfterAPauseAndAFailedCall(t *testing.T) {
 	all, err := newLists().tools()
 	require.NoError(t, err)

@@ -15,7 +15,9 @@ import (
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/internal/command"
 	"github.com/keywave-go/keywave/harness/internal/screen"
+	"github.com/keywave-go/keywave/harness/internal/stopnote"
 	"github.com/keywave-go/keywave/harness/openai"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/plan"
@@ -89,4 +91,31 @@ func TestPipedAnswersStayWithTheirCalls(t *testing.T) {
 	written, _ := filepath.Glob("?")
 	assert.Equal(t, []string{"f"}, written)
 	assert.Equal(t, 9, strings.Count(out.String(), "\nRun it? [y]es, [n]o\n"))
+}
+
+func TestAStopIsNotedOnceAndNotShown(t *testing.T) {
+	ctx, interrupt := context.WithCancelCause(t.Context())
+	model := func(context.Context, harness.Request) (session.Message, error) {
+		interrupt(command.ErrInterrupted)
+		return session.Message{}, errors.New("the provider is down")
+	}
+	log := session.OpenMemory()
+	agent, err := harness.New(ctx, log, harness.Config{Model: model})
+	require.NoError(t, err)
+	fails := func(ctx context.Context, task, want string) {
+		_, err := ask(ctx, agent, log, task)
+		require.ErrorContains(t, err, want)
+	}
+	fails(ctx, "One.", "Ctrl+C")
+	fails(t.Context(), " ", "empty")
+	assert.False(t, view(log, unread))
+	fails(ctx, "Withdrawn.", "Ctrl+C")
+	fails(t.Context(), "Two.", "down")
+	fails(t.Context(), "Three.", "down")
+	assert.Equal(t, "One.\n"+stopnote.Text+"\nTwo.\nThree.", log.Messages()[0].Text())
+
+	var lines strings.Builder
+	_, _ = screen.Printer{}.Print(&lines, log.Follow(ctx))
+	assert.Contains(t, lines.String(), "user: Two.")
+	assert.NotContains(t, lines.String(), stopnote.Text)
 }

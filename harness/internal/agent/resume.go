@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/keywave-go/keywave/harness/internal/screen"
+	"github.com/keywave-go/keywave/harness/internal/stopnote"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -82,6 +83,9 @@ func (h *Host) recap(v *session.View) (notes []string) {
 	task := ""
 	for _, turn := range slices.Backward(v.Turns) { // a turn that was continued has no task of its own
 		for _, told := range turn.Steps[0].Told {
+			if stopnote.Is(told.Content) {
+				continue
+			}
 			task += " " + strings.Join(strings.Fields(tool.Result{Content: told.Content}.Text()), " ")
 		}
 		if task != "" {

@@ -13,6 +13,7 @@ import (
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/internal/command"
 	"github.com/keywave-go/keywave/harness/internal/screen"
+	"github.com/keywave-go/keywave/harness/internal/stopnote"
 	"github.com/keywave-go/keywave/harness/openai"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/harness/web"
@@ -159,7 +160,7 @@ func (h *Host) turn(ctx context.Context, agent *harness.Agent, log *session.Log)
 	}
 	before, answer := view(log, lastSeq), ""
 	if view(log, h.task.needsTelling) {
-		answer, err = agent.Ask(ctx, h.task.text)
+		answer, err = ask(ctx, agent, log, h.task.text)
 	} else {
 		answer, err = agent.Continue(ctx)
 	}
@@ -176,12 +177,25 @@ func (h *Host) turn(ctx context.Context, agent *harness.Agent, log *session.Log)
 	return err
 }
 
+// ask gives the agent a new task. The note about a stop waits until now, because a person who only
+// presses Enter wants the stopped task to continue.
+func ask(ctx context.Context, agent *harness.Agent, log *session.Log, text string) (string, error) {
+	isBlank := strings.TrimSpace(text) == "" // Ask refuses it, and the note would stay
+	if !isBlank && view(log, stopnote.IsDue) {
+		if err := agent.Note(stopnote.Text); err != nil {
+			return "", err
+		}
+	}
+	return agent.Ask(ctx, text)
+}
+
 // advise adds to the error of a turn what can help, if anything can. Again says how to repeat the
 // turn.
 func advise(err error, again string) error {
 	switch {
 	case errors.Is(err, openai.ErrTooManyTools):
-		return fmt.Errorf("%w; use --code, or list tools under disabledTools in the file of --mcp", err)
+		return fmt.Errorf("%w; use --code, or list tools under disabledTools in the file of --mcp, "+
+			"in the entry of their server", err)
 	case again == "":
 		return err
 	case errors.Is(err, harness.ErrCutOff):

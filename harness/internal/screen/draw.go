@@ -11,6 +11,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/keywave-go/keywave/harness/internal/command"
+	"github.com/keywave-go/keywave/harness/internal/stopnote"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -38,7 +39,9 @@ func Draw(out Output, v *session.View) {
 	for _, t := range v.Turns {
 		for _, s := range t.Steps {
 			for _, m := range s.Told {
-				fmt.Fprintln(out, "user: ", text(m.Content))
+				if !stopnote.Is(m.Content) {
+					fmt.Fprintln(out, "user: ", text(m.Content))
+				}
 			}
 			fmt.Fprint(out, strings.Join(notices(v, s.At), ""))
 			if s.Message != nil && s.Message.Text() != "" {

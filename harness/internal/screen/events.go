@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/keywave-go/keywave/harness/internal/command"
+	"github.com/keywave-go/keywave/harness/internal/stopnote"
 	"github.com/keywave-go/keywave/harness/session"
 )
 
@@ -52,7 +53,7 @@ func printAt(w io.Writer, t time.Time, text string) (err error) {
 // describe returns a line about an event, with details below it, or "" if people need not know.
 func (p Printer) describe(v *session.View, e session.Event) string {
 	switch {
-	case e.Type == session.Told:
+	case e.Type == session.Told && !stopnote.Is(e.Message.Content):
 		return "user: " + e.Message.Text()
 	case e.Type == session.Responded && e.Message.Text() != "":
 		return "model: " + e.Message.Text()
