@@ -23,6 +23,7 @@ type execution struct {
 	// They are atomic because the runner can be abandoned by then, and because middleware can run a body
 	// several times at once.
 	bodyStarted atomic.Bool   // middleware has called the body, so the call may have had an effect
+	goodRuns    atomic.Int64  // runs of the body that have started, less those that returned an error
 	failed      atomic.Bool   // see [Spec.Failed]
 	token       atomic.Uint64 // see [Result.FencingToken]
 	children    atomic.Int64  // how many calls the body has made
@@ -90,11 +91,16 @@ func body(ctx context.Context, c *Invocation) (Result, error) {
 	token, _ := exec.FencingToken(ctx)
 	j.execution.token.Store(token)
 	j.execution.bodyStarted.Store(true)
+	j.execution.goodRuns.Add(1) // before the run, because middleware may not wait for its end
 	r, err := j.call.bound.run(ctx)
 	if r.Code == ProgramFailed && j.call.Tool.MakesCalls {
 		return r, err
 	}
-	return withoutCode(r), err
+	r = withoutCode(r)
+	if err != nil || r.IsError {
+		j.execution.goodRuns.Add(-1)
+	}
+	return r, err
 }
 
 // withoutCode turns the code in a tool's own result into an error, because codes are for hosts.
@@ -137,7 +143,7 @@ func (j *job) outcome(ctx context.Context, r Result, err error) exec.Outcome {
 		return exec.Outcome{Value: ended(InvalidOutput, j.name, invalid)}
 	}
 	if !stopped {
-		return exec.Outcome{Value: r}
+		return exec.Outcome{Value: j.withEffectWarning(r)}
 	}
 	notice := ended(code, j.name, cause)
 	if said := r.Text(); said != "" && (err == nil || said != ctx.Err().Error() && said != cause.Error()) {
@@ -146,6 +152,26 @@ func (j *job) outcome(ctx context.Context, r Result, err error) exec.Outcome {
 	}
 	r.Code, r.IsError, r.Content = code, true, notice.Content
 	return exec.Outcome{Value: r}
+}
+
+// withEffectWarning adds to an error of middleware that the body has run. The model would otherwise
+// take the error for the tool's, and repeat the change. The text does not speak of success, because
+// middleware may have undone the change, or may want to hide its result.
+func (j *job) withEffectWarning(r Result) Result {
+	isPlainError := r.IsError && r.Code == ""
+	if !isPlainError || j.execution.goodRuns.Load() == 0 || j.onlyReads() {
+		return r
+	}
+	r = r.withErrorText(j.name)
+	r.Content = append(r.Content, Block{Text: j.name + " was run before this error. " + mayHaveEffect})
+	return r
+}
+
+// onlyReads reports whether the call is known to have no effect. A lack of claims does not show
+// that: a tool that sends mail needs none.
+func (j *job) onlyReads() bool {
+	class := j.call.Class
+	return j.call.Tool.readOnly || (len(class.Claims) > 0 && !mayWrite(class))
 }
 
 // code returns how a call has ended. It is empty for a result of the tool's own.

@@ -235,6 +235,11 @@ type Handler func(ctx context.Context, c *Invocation) (Result, error)
 //
 // The Handler must derive the context that it passes on from its own. Instead of a result of the tool, it can return one with a
 // [Code], which needs no content.
+//
+// If the Handler returns an error, or an error result without a code, although the body has run and
+// has not failed, the model also reads that the call may have had an effect. That warning is left
+// out for a tool with [Spec.ReadOnly], and for a call that has claims and only reads them. To avoid
+// it after a rollback, return no error, but a result with your text and the code [Withheld].
 type Middleware func(next Handler) Handler
 
 // An Event is a stage of a call, for [Pipeline.Observe].

@@ -110,9 +110,10 @@ type Spec[In, Out any] struct {
 	// earlier call writes or has MakesCalls, the call is [NotRun] and the model reads the error.
 	ClassifyContext func(ctx context.Context, in In) (plan.Call, error)
 
-	// ReadOnly says that no call of the tool changes anything. It matters only to
+	// ReadOnly says that no call of the tool changes anything. It matters to
 	// [Pipeline.SkipDependents], which otherwise assumes that a call makes a change if it cannot be
-	// classified, or if it has MakesCalls.
+	// classified, or if it has MakesCalls. It also keeps the warning of an effect out of the errors
+	// of [Middleware].
 	ReadOnly bool
 
 	// Run does the work of a call, and is also called its body. It must return soon after ctx is
