@@ -3,6 +3,7 @@ package harness_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"testing"
 	"testing/synctest"
 
@@ -39,7 +40,10 @@ func delegatingTools(t *testing.T) *tool.Set {
 				return "", errors.New("the sub-agent has done nothing")
 			}
 			results, err := tool.Run(ctx, refundTools(), calls) // its own tools; ctx has the domain, tenant and pipeline
-			return summarize(results), err
+			if err != nil {                                     // the model reads only the error, so that must say what has run
+				return "", fmt.Errorf("the sub-agent has not finished: %w\nIts results:\n%s", err, summarize(results))
+			}
+			return summarize(results), nil
 		},
 	})
 	require.NoError(t, err)
@@ -107,5 +111,25 @@ func TestAnExternalSubAgentThatLoopsOrSaysNothingFails(t *testing.T) {
 		require.NoError(t, err)
 		assert.Contains(t, text, want)
 		assert.True(t, history.Messages()[2].Results[0].IsError)
+	}
+}
+
+func TestASubAgentThatFailsSaysWhatHasRun(t *testing.T) {
+	for want, failure := range map[string]error{"refund has run": errors.New("disk full"), "refunded 1": nil} {
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		pipeline := &tool.Pipeline{Observe: func(_ context.Context, e tool.Event) error {
+			if e.Call.Parent == nil || e.Stage != tool.Settled {
+				return nil
+			}
+			if failure == nil {
+				cancel()
+			}
+			return failure
+		}}
+		calls := []tool.Call{{Name: "delegate", Arguments: `{"Order":"1","Text":"Refund order 1."}`}}
+		results, _ := pipeline.Run(ctx, delegatingTools(t), calls)
+		assert.True(t, results[0].IsError)
+		assert.Contains(t, results[0].Text(), want)
 	}
 }

@@ -22,7 +22,9 @@ func standInModel(_ context.Context, r harness.Request) (session.Message, error)
 	for _, result := range last.Results {
 		results = append(results, tool.Result{Content: result.Content}.Text())
 	}
-	for _, words := range command.FindAllStringSubmatch(last.Text(), -1) {
+	parts := strings.Split(last.Text(), stoppedNote)
+	sinceStop := parts[len(parts)-1]
+	for _, words := range command.FindAllStringSubmatch(sinceStop, -1) {
 		call := tool.Call{Name: words[1], Arguments: fmt.Sprintf(`{"id":%s}`, words[2])}
 		answer.Calls = append(answer.Calls, call)
 	}

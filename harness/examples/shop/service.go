@@ -102,6 +102,9 @@ func (s *service) withAgent(ctx context.Context, id string, act action) (out rep
 		if err != nil {
 			return err
 		}
+		if err := noteStop(agent, log); err != nil {
+			return err
+		}
 		out.Text, err = act(ctx, agent)
 		log.View(func(v *session.View) { out.Questions = v.Questions() })
 		if errors.Is(err, tool.ErrPending) { // the turn is paused, and the reply has its questions

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"sync"
 
 	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/session"
 )
 
 var errStopped = errors.New("the user has stopped the request")
@@ -20,6 +22,24 @@ func (s *service) stop(ctx context.Context, id string) error {
 		return "", nil
 	})
 	return err
+}
+
+const stoppedNote = "[The user has stopped the request above. " +
+	"Do not continue it, unless the next message resumes or amends it.]"
+
+// noteStop tells the model if the user has stopped the last turn. It goes by the log, so a second
+// click adds no second note, and a click after the end of the turn adds none at all.
+func noteStop(agent *harness.Agent, log *session.Log) error {
+	isNote := func(m *session.UserMessage) bool { return m.Content[0].Text == stoppedNote }
+	var wasStopped, isNoted bool
+	log.View(func(v *session.View) {
+		wasStopped = len(v.Turns) > 0 && v.Turns[len(v.Turns)-1].Text == errStopped.Error()
+		isNoted = slices.ContainsFunc(v.Pending, isNote)
+	})
+	if !wasStopped || isNoted {
+		return nil
+	}
+	return agent.Note(stoppedNote)
 }
 
 // requests are those that work on a session, or wait for its log. The zero value is ready to use.

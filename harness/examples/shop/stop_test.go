@@ -17,6 +17,7 @@ import (
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/postgres"
 	"github.com/keywave-go/keywave/harness/session"
+	"github.com/keywave-go/keywave/tool"
 )
 
 // slowModel needs a minute for each answer.
@@ -127,5 +128,55 @@ func TestFollowWithACancelledContextReturnsWhatIsStored(t *testing.T) {
 			require.NoError(t, view.Add(event))
 		}
 		assert.Len(t, view.Messages(), messages)
+	}
+}
+
+func TestTheModelDropsAStoppedRequest(t *testing.T) {
+	printLabel, err := tool.New(tool.Spec[byID, string]{Name: "print", External: true})
+	require.NoError(t, err)
+	tools, err := tool.NewSet(printLabel)
+	require.NoError(t, err)
+	for name, c := range map[string]struct {
+		message string
+		wait    time.Duration
+		report  string // of a job, before the stop
+		want    string
+	}{
+		"running":  {"reward 3", time.Second, "", "reward 3\n" + stoppedNote + "\nbalance 7"},
+		"paused":   {"print 1", time.Hour, "", stoppedNote + "\nbalance 7"},
+		"reported": {"print 1", time.Hour, "Built.", "Built.\n" + stoppedNote + "\nbalance 7"},
+		"finished": {"hello", time.Hour, "", "balance 7"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			synctest.Test(t, func(t *testing.T) {
+				config := harness.Config{Model: slowModel, Tools: tools, Pipeline: &tool.Pipeline{Approve: answerLater}}
+				s := &service{config: config, lead: sessionsIn(dir)}
+				var first sync.WaitGroup
+				first.Go(func() { post(s.routes(), "/north/chat", "message="+c.message) })
+				time.Sleep(c.wait)
+				if c.report != "" {
+					_, err := s.run(t.Context(), "north.chat", func(_ context.Context, a *harness.Agent) (string, error) {
+						return "", a.Note(c.report)
+					})
+					require.NoError(t, err)
+				}
+				for range 2 {
+					require.Equal(t, http.StatusOK, post(s.routes(), "/north/chat/stop", ""))
+				}
+				first.Wait()
+
+				var read []session.Message
+				s.config.Model = func(ctx context.Context, r harness.Request) (session.Message, error) {
+					read = r.Messages
+					return standInModel(ctx, r)
+				}
+				require.Equal(t, http.StatusOK, post(s.routes(), "/north/chat", "message=balance 7"))
+				message, answer := read[len(read)-3], read[len(read)-2]
+				assert.Equal(t, c.want, message.Text())
+				require.Len(t, answer.Calls, 1)
+				assert.Equal(t, "balance", answer.Calls[0].Name)
+			})
+		})
 	}
 }
