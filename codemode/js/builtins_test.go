@@ -152,3 +152,26 @@ func TestAHostInAnotherTimeZone(t *testing.T) {
 	require.NoError(t, err)
 	require.JSONEq(t, string(want.Value), string(got.Value))
 }
+
+func TestAnIteratorIsNamedAndNotUsedUp(t *testing.T) {
+	const named = `"[iterator: use [...it] to get its items]"`
+	const asyncIt = `const it = (async function* () { yield 1 })(); `
+	for source, want := range map[string]string{
+		`return new Map([["a", 1]]).keys()`:                           named,
+		`return {found: "a".matchAll(/a/g)}`:                          `{"found":` + named + `}`,
+		`return [1].values().map(x => x)`:                             named,
+		`return (function* () { for (;;) yield 1 })()`:                named,
+		`const it = [1, 2].values(); console.log(it); return [...it]`: `[1,2]`,
+
+		asyncIt + `return it`: `"[async iterator: use for await (const item of it) to get its items]"`,
+
+		asyncIt + `console.log(it); for await (const item of it) return item`: `1`,
+
+		`return [{}, [], new Set(), {next: 2, *[Symbol.iterator]() {}}, new class { next() {} }]`: `[{},[],[],{"next":2},{}]`,
+	} {
+		o, err := js.NewInProcess().Run(t.Context(), source, codemode.Bindings{}, codemode.Limits{})
+		require.NoError(t, err)
+		require.Empty(t, o.Failure, "%s: %s", source, o.Message)
+		require.JSONEq(t, want, string(o.Value), source)
+	}
+}

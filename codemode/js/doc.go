@@ -51,5 +51,6 @@
 // JSON.parse is the standard one, and rounds such an integer unless a reviver uses its source text.
 //
 // A returned value never fails by its type. What JSON cannot hold is described: a Map as pairs, an error by its name and
-// message, a function as "[function name]", a cycle as "[circular]".
+// message, a function as "[function name]", a cycle as "[circular]". An iterator, such as map.keys(), is only named, with
+// advice on how to get its items, because showing them would use it up.
 package js
