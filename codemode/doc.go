@@ -39,6 +39,10 @@
 //
 // Other errors that a program catches are not reported.
 //
+// If [tool.Pipeline.Observe] fails for a call of the program, no further call starts. The result is
+// then an error that names the failure, and warns that calls may have had an effect. That also holds
+// if it fails for a call's result after the program has ended.
+//
 // # Tools that cut their results
 //
 // If your tool returns only a part of what was asked for, say so in a string member named leftOut, at

@@ -30,7 +30,15 @@ const (
 
 	noCalls = "The program returned nothing. It has made no call. " +
 		"If its work is in a function, call that and wait for it: return await main()."
+
+	effectsWarning = "The calls that it had made may have had an effect: check before you try again."
 )
+
+// hostFailureNotice returns the last line of a result whose calls the host could not run or record.
+func hostFailureNotice(err error) string {
+	reason := bounded(err.Error(), maxFailure)
+	return fmt.Sprintf("\nAn error in the host has stopped the work of the program: %s. %s", reason, effectsWarning)
+}
 
 // notices returns the lines that follow what the program has logged and returned.
 func (r *run) notices(o Outcome) []string {

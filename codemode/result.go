@@ -92,6 +92,9 @@ func (r *run) text(o Outcome) string {
 
 // effects says what a program that has failed leaves behind.
 func (r *run) effects() string {
+	if r.finished < r.submitted {
+		return "It is not known how many of its calls ran."
+	}
 	ran := 0
 	for _, c := range r.calls {
 		if c.ran {

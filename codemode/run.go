@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/tool"
 )
 
@@ -22,6 +23,7 @@ type run struct {
 	calls     []call
 	submitted int // calls that the lane has got
 	seen      int // of these, see [tool.Lane.SubmitAfter]
+	finished  int // of these, the committed ones; a lane that has failed commits no more
 	inFlight  int // bytes of the arguments of calls without a result
 	overLimit int // calls that were refused for [Limits.Calls]
 
@@ -54,7 +56,7 @@ func (v *view) run(ctx context.Context, p program) (tool.Result, error) {
 	if err != nil {
 		return tool.Result{}, err
 	}
-	end := func() { stop(errEnded); _ = lane.Close() } // the errors are in the results of the calls
+	end := func() { stop(errEnded); _ = lane.Close() } // Wait returns the same error
 	defer end()                                        // also if the runtime panics
 	go func() { stop(lane.Wait()) }()                  // if the lane fails, the program would wait for results forever
 
@@ -74,9 +76,30 @@ func (v *view) run(ctx context.Context, p program) (tool.Result, error) {
 		o.Failure = Timeout
 		o.Message = fmt.Sprintf("the program and its calls took longer than %v", v.limits.Total)
 	case failed != nil && !cancelled:
-		return tool.Result{}, fmt.Errorf("the program was stopped, because its calls cannot be run: %w", failed)
+		return tool.Result{}, fmt.Errorf("the program was stopped, because its calls cannot be run: %w. %s",
+			failed, effectsWarning)
 	}
-	return r.result(o, cancelled), nil
+	result := r.result(o, cancelled)
+	// The lane can fail after the end of the program. And if the observer fails before a call has
+	// settled, the program only gets errors, which it can catch.
+	laneErr := lane.Wait()
+	if isHostFailure(ctx, laneErr) {
+		result.IsError = true
+		result.Content[0].Text += hostFailureNotice(laneErr)
+	}
+	return result, nil
+}
+
+// isHostFailure reports whether a program's lane has ended because of something like a failed
+// observer, and not because the program or one of its calls was ended.
+func isHostFailure(ctx context.Context, laneErr error) bool {
+	for _, ordinary := range []error{nil, errEnded, errLate, context.Cause(ctx)} {
+		if errors.Is(laneErr, ordinary) {
+			return false
+		}
+	}
+	_, isAbandoned := errors.AsType[*exec.AbandonedError](laneErr)
+	return !isAbandoned
 }
 
 // limitTime stops the program when [Limits.Total] is used up.
@@ -157,6 +180,7 @@ func (r *run) committed(number, size int, result tool.Result) (value json.RawMes
 	c.ran, c.failure, c.late = result.Code.MayHaveRun(), failure, r.ctx.Err() != nil
 	c.leftOut = leftOutOf(value)
 	r.inFlight -= size
+	r.finished++
 	r.notes = append(r.notes, result.Notes...)
 	for _, b := range result.Content {
 		if b.File != nil {
