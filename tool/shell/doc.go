@@ -29,11 +29,14 @@
 //
 //	{"output": "FAIL\n", "exitCode": 1}
 //
-// which also has "timedOut" or "killedBackground" if they are true. In those cases, and if the
-// output is longer than 32 KiB, "leftOut" says what is missing. codemode shows that text to the
-// model even if a program ignores it. An exit code gets no such text. If a command is cancelled, the
-// error contains its output so far. If a command or its background jobs were killed, the call
-// counts as failed for [tool.Pipeline.SkipDependents].
+// which also has "timedOut" or "killedBackground" if they are true. In those cases, if a signal
+// kills the command's last program, and if the output is longer than 32 KiB, "leftOut" says what is
+// missing. codemode shows that text to the model even if a program ignores it. An exit code alone
+// gets no such text. A crash can go unnoticed within a pipeline or a list, as in "./test | tail" and
+// "./test; echo done", and if bash's message about it is discarded or is not in English.
+//
+// If a command is cancelled, the error contains its output so far. If a command or its background
+// jobs were killed, the call counts as failed for [tool.Pipeline.SkipDependents].
 //
 // The model reads the output as it was printed, unless condensing it saves more than 1 KiB. In that
 // case, the model reads the condensed output, with a note that says so. The value has the condensed

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/keywave-go/keywave/tool"
@@ -20,7 +21,7 @@ type output struct {
 	ExitCode         int    `json:"exitCode"`
 	TimedOut         bool   `json:"timedOut,omitempty"`
 	KilledBackground bool   `json:"killedBackground,omitempty"`
-	LeftOut          string `json:"leftOut,omitempty" jsonschema:"set if the command times out, leaves background jobs, or prints more than 32 KiB: you may get only a part"`
+	LeftOut          string `json:"leftOut,omitempty" jsonschema:"set if the command times out, crashes, leaves background jobs, or prints more than 32 KiB: you may get only a part"`
 
 	condensed string // what the model reads in place of Output, if that differs
 }
@@ -39,10 +40,10 @@ func (out output) missing(command string, timeout time.Duration, isTooLong bool)
 	case out.TimedOut:
 		text := fmt.Sprintf("A command was ended after %v s, before it had finished. "+
 			"If it is safe to repeat, a larger timeout can help.", timeout.Seconds())
-		if isTooLong {
-			text += " Its output was also cut to 32 KiB."
-		}
-		return fmt.Sprintf("%s The command begins with %q.", text, clip.Shorten(command, 100))
+		return out.unfinished(text, command, isTooLong)
+	case out.diedOfSignal():
+		const text = "A command was killed by a signal before it had finished, as in a crash."
+		return out.unfinished(text, command, isTooLong)
 	case isTooLong && out.KilledBackground:
 		return outputLeftOut + " Background jobs were killed."
 	case isTooLong:
@@ -51,6 +52,33 @@ func (out output) missing(command string, timeout time.Duration, isTooLong bool)
 		return jobsLeftOut
 	}
 	return ""
+}
+
+// unfinished completes a text that says why a command has not finished.
+func (out output) unfinished(text, command string, isTooLong bool) string {
+	if isTooLong {
+		text += " Its output was also cut to 32 KiB."
+	}
+	if out.KilledBackground {
+		text += " Background jobs were killed."
+	}
+	return fmt.Sprintf("%s The command begins with %q.", text, clip.Shorten(command, 100))
+}
+
+// diedOfSignal reports whether a signal has ended the last program of the command.
+func (out output) diedOfSignal() bool {
+	if out.ExitCode < 0 {
+		return true
+	}
+	// If bash outlives the program, as with 2>&1, it exits with 128 plus the signal's number. A
+	// program can choose such a code too, so the output must also have bash's name for the signal.
+	signal := syscall.Signal(out.ExitCode - 128)
+	if signal <= 0 || signal == syscall.SIGPIPE { // SIGPIPE means that a reader such as head has enough
+		return false
+	}
+	name := signal.String()
+	capitalized := strings.ToUpper(name[:1]) + name[1:]
+	return strings.Contains(out.Output, capitalized)
 }
 
 // add adds text to the end of the output.
