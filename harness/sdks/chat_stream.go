@@ -5,7 +5,9 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"fmt"
 	"io"
+	"slices"
 
 	"github.com/openai/openai-go/v3"
 
@@ -15,6 +17,8 @@ import (
 // StreamOpenAIChat is like [StreamOpenAI], but uses chat completions. It is not for models that want
 // their reasoning back, such as Gemini 3 and DeepSeek's thinking mode: the SDK drops it, and they
 // refuse the second request. For those, use package harness/openai, or [StreamGoogle] for Gemini.
+// Also use harness/openai if your server's streams have quirks that the package's documentation does
+// not list, such as the same index for all calls, or calls without a type.
 func StreamOpenAIChat(ctx context.Context, client openai.Client, tools tool.Tools, model, question string, show func(text string)) (answer string, err error) {
 	request, err := chatRequest(tools, model, question)
 	if err != nil {
@@ -37,6 +41,7 @@ func converseChat(ctx context.Context, client openai.Client, tools tool.Tools, r
 		if err != nil {
 			return "", err
 		}
+		repairArguments(message)                     // after ParseCalls, or a broken call would run with {}
 		if message.Content != "" || len(calls) > 0 { // servers refuse an empty message
 			request.Messages = append(request.Messages, message.ToParam())
 		}
@@ -83,6 +88,18 @@ func repairIDs(message *openai.ChatCompletionMessage, history []openai.ChatCompl
 	}
 }
 
+// repairArguments replaces the arguments that are not a JSON object, because some servers refuse a
+// history that has them. The result of the call tells the model what was wrong.
+func repairArguments(message *openai.ChatCompletionMessage) {
+	for i, call := range message.ToolCalls {
+		var object map[string]json.RawMessage
+		err := json.Unmarshal([]byte(call.Function.Arguments), &object)
+		if err != nil || object == nil {
+			message.ToolCalls[i].Function.Arguments = "{}"
+		}
+	}
+}
+
 // receiveChat streams one completion.
 func receiveChat(ctx context.Context, client openai.Client, request openai.ChatCompletionNewParams, show func(string)) (*openai.ChatCompletion, error) {
 	stream := client.Chat.Completions.NewStreaming(ctx, request)
@@ -93,7 +110,11 @@ func receiveChat(ctx context.Context, client openai.Client, request openai.ChatC
 		if len(all.Choices) > 0 && len(chunk.Choices) > 0 {
 			chunk.Choices[0].FinishReason = reasonAfter(all.Choices[0].FinishReason, chunk.Choices[0])
 		}
-		all.AddChunk(chunk)
+		chunk.ID = cmp.Or(all.ID, chunk.ID) // the accumulator refuses a chunk with another ID, or none
+		added := all.AddChunk(chunk)
+		if !added {
+			return nil, fmt.Errorf("the SDK has refused a chunk of the stream: %.500s", chunk.RawJSON())
+		}
 		if len(chunk.Choices) > 0 && chunk.Choices[0].Delta.Content != "" {
 			show(chunk.Choices[0].Delta.Content)
 		}
@@ -101,7 +122,14 @@ func receiveChat(ctx context.Context, client openai.Client, request openai.ChatC
 	if len(all.Choices) == 0 || all.Choices[0].FinishReason == "" {
 		return nil, cmp.Or(stream.Err(), io.ErrUnexpectedEOF)
 	}
+	message := &all.Choices[0].Message
+	message.ToolCalls = slices.DeleteFunc(message.ToolCalls, isGap)
 	return &all.ChatCompletion, nil
+}
+
+// isGap reports whether the accumulator has made up a call, for an index that the server has skipped.
+func isGap(call openai.ChatCompletionMessageToolCallUnion) bool {
+	return call.ID == "" && call.Function.Name == "" && call.Function.Arguments == ""
 }
 
 // reasonAfter returns why a completion has ended, once a further chunk has arrived. The accumulator

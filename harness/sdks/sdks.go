@@ -8,6 +8,8 @@
 //
 // Each loop adds to a history that belongs to its caller. Keep that history even if the loop returns an
 // error: it shows the work that was done, and the provider accepts it with the user's next message.
+// If the user has stopped the task, say so at the start of that message, or the model may still
+// finish it: see "After a stop" in tool/HOSTS.md.
 // The exported functions ask a single question, and discard the history.
 //
 // The loops handle the following:
@@ -17,7 +19,9 @@
 //   - No call runs that the provider has cut off or refused.
 //   - Huge results are shortened, and the images and notes of results reach the model.
 //   - If Anthropic pauses a turn, the message is sent back. Google's SDK continues by itself.
-//   - The loop for chat completions replaces call IDs that are empty or repeated.
+//   - The loop for chat completions replaces call IDs that are empty or repeated, and accepts gaps in
+//     the indexes of calls and chunks whose IDs differ. In the history, it puts {} in place of
+//     arguments that are not a JSON object. [StreamOpenAIChat] says what it cannot handle.
 //
 // They leave the following to you:
 //
