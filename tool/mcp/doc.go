@@ -59,6 +59,10 @@
 // turned off is not added to the Set. You get a warning if an entry has a setting that keywave
 // ignores.
 //
+// Every list that turns tools off also accepts a tool's name in the Set, such as db__drop, and
+// patterns that contain its two underscores, such as db__d*. Lists of allowed tools, such as
+// includeTools, need the name that the client uses.
+//
 // Only the named file is read. For .mcp.json and .claude.json, so are the .claude/settings files of
 // the project and the user. So a tool stays on if it was turned off only in a client's menus, by an
 // administrator, or for a single agent.

@@ -186,10 +186,12 @@ func (e *entry) readTools() {
 	if len(denied)+len(allowed)+len(e.switches.tools) == 0 {
 		return
 	}
-	server, switches, off := e.server.Name, e.switches, wildcards(denied...)
+	server, switches := e.server, e.switches
+	off, offInSet := wildcards(denied...), wildcardsInSet(denied...)
 	e.server.Offers = func(tool string) bool {
 		lacks := func(list *regexp.Regexp) bool { return !list.MatchString(tool) }
-		return lacks(off) && !slices.ContainsFunc(allowed, lacks) && switches.toolIsOn(server, tool)
+		isDenied := off.MatchString(tool) || offInSet.MatchString(server.toolName(tool))
+		return !isDenied && !slices.ContainsFunc(allowed, lacks) && switches.toolIsOn(&server, tool)
 	}
 }
 

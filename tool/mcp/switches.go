@@ -66,9 +66,10 @@ func (c *config) addPatterns(list *[]serverPattern, o object, name string) error
 }
 
 type toolSwitch struct {
-	pattern *regexp.Regexp
-	names   func(server, tool string) []string // by which the client knows a tool
-	on      bool
+	pattern      *regexp.Regexp
+	patternInSet *regexp.Regexp
+	names        func(server, tool string) []string // by which the client knows a tool
+	on           bool
 }
 
 func claudeNames(server, tool string) []string {
@@ -83,7 +84,7 @@ func openCodeNames(server, tool string) []string { return []string{server + "_" 
 
 func (s *switches) add(names func(server, tool string) []string, on bool, patterns ...string) {
 	for _, p := range patterns {
-		s.tools = append(s.tools, toolSwitch{wildcards(p), names, on})
+		s.tools = append(s.tools, toolSwitch{wildcards(p), wildcardsInSet(p), names, on})
 	}
 }
 
@@ -93,18 +94,36 @@ func wildcards(patterns ...string) *regexp.Regexp {
 	return regexp.MustCompile(`(?s)^(` + strings.NewReplacer(`\\`, `\\`, `\*`, ".*", `\?`, ".", "\x00", "|").Replace(quoted) + `)$`)
 }
 
+// wildcardsInSet is wildcards for the names that tools have in the Set, such as db__drop. It uses
+// only patterns of that form, because d* would match every tool of the server db.
+func wildcardsInSet(patterns ...string) *regexp.Regexp {
+	lacksServer := func(pattern string) bool { return !strings.Contains(pattern, "__") }
+	return wildcards(slices.DeleteFunc(slices.Clone(patterns), lacksServer)...)
+}
+
 func (s *switches) serverIsOn(name string) bool {
 	return !slices.Contains(s.excluded, name) && (len(s.allowed) == 0 || slices.Contains(s.allowed, name))
 }
 
 var notInClientNames = regexp.MustCompile(`[^\w-]`)
 
-func (s *switches) toolIsOn(server, tool string) bool {
+func (s *switches) toolIsOn(server *Server, tool string) bool {
+	byClientName := func(t toolSwitch) bool {
+		return slices.ContainsFunc(t.names(server.Name, tool), func(name string) bool {
+			return t.pattern.MatchString(name) || t.pattern.MatchString(notInClientNames.ReplaceAllString(name, "_"))
+		})
+	}
+	nameInSet := server.toolName(tool)
+	byAnyName := func(t toolSwitch) bool { return byClientName(t) || t.patternInSet.MatchString(nameInSet) }
+	// The name in the Set must not turn on a tool that is off in the client.
+	return s.lastIsOn(byClientName) && s.lastIsOn(byAnyName)
+}
+
+// lastIsOn reports whether the last switch that matches is on, or none matches.
+func (s *switches) lastIsOn(matches func(toolSwitch) bool) bool {
 	for _, t := range slices.Backward(s.tools) {
-		for _, name := range t.names(server, tool) {
-			if t.pattern.MatchString(name) || t.pattern.MatchString(notInClientNames.ReplaceAllString(name, "_")) {
-				return t.on
-			}
+		if matches(t) {
+			return t.on
 		}
 	}
 	return true

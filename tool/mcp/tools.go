@@ -110,13 +110,13 @@ const maxName = 64 // letters that all providers accept in the name of a tool
 var notInNames = regexp.MustCompile(`[^A-Za-z0-9_-]+`)
 
 // prefix returns the beginning of the names of all tools of the server.
-func (s *server) prefix() string {
+func (s *Server) prefix() string {
 	name := notInNames.ReplaceAllString(s.Name, "_")
 	return name[:min(len(name), maxName/2)] + "__"
 }
 
 // toolName returns the name of a tool in the Set. If providers would not accept the name, it has a hash in place of what is lost.
-func (s *server) toolName(name string) string {
+func (s *Server) toolName(name string) string {
 	full := s.prefix() + strings.ReplaceAll(name, ".", "_")
 	if len(full) <= maxName && !notInNames.MatchString(full) {
 		return full
