@@ -40,12 +40,16 @@
 //
 // # Panics and cancels
 //
+// If you want to resume a run later, cancel it with adk.CancelAfterToolCalls, or for a graph with
+// [compose.WithGraphInterrupt], and set no timeout. Both wait for all calls of the message. After
+// adk.CancelImmediate or a timeout, a resume can repeat calls that had finished. With streaming, it
+// can do so even where eino without the guard would not. It can also tell the model that a queued
+// call was not run, instead of running it.
+//
 // After a panic of a tool, the calls that have not started never start. The same holds after
 // adk.CancelImmediate, from the moment at which it cuts the stream of a call in their message, or
 // the run reports its error. That requires ToolCallMiddlewares to pass on adk.ErrStreamCanceled,
-// and for the calls of a sub-agent, a cancel with adk.WithRecursive. A resume after such a cancel
-// can repeat the whole message, including calls that had finished. If it does not run a call that
-// was queued, the model is told so.
+// and for the calls of a sub-agent, a cancel with adk.WithRecursive.
 //
 // A tool without a stream keeps its claims until it returns, even after such a cancel. A streaming
 // tool loses them when eino cuts its stream, because the adapter can no longer see its end. If it
