@@ -42,6 +42,9 @@ type Message struct {
 // were then repeated. If an answer took several requests because the provider paused it, the log
 // has the output of all of them, but only the input of the last. To count every request, observe
 // the HTTP client.
+//
+// A sub-agent's tokens are counted in its own log, and not in that of its caller. For the total, add
+// up the [View.Usage] of all these logs, including those of sub-agents that have failed.
 type Usage struct {
 	Input  int `json:"input"` // all tokens of the request, including those of the next two fields
 	Output int `json:"output"`
