@@ -94,7 +94,7 @@ func body(ctx context.Context, c *Invocation) (Result, error) {
 	j.execution.goodRuns.Add(1) // before the run, because middleware may not wait for its end
 	r, err := j.call.bound.run(ctx)
 	if r.Code == ProgramFailed && j.call.Tool.MakesCalls {
-		return r, err
+		return r, err // it counts as a good run, because the effects of its calls stay
 	}
 	r = withoutCode(r)
 	if err != nil || r.IsError {
@@ -163,7 +163,14 @@ func (j *job) withEffectWarning(r Result) Result {
 		return r
 	}
 	r = r.withErrorText(j.name)
-	r.Content = append(r.Content, Block{Text: j.name + " was run before this error. " + mayHaveEffect})
+	warning := j.name + " was run before this error. " + mayHaveEffect
+	// A Budget keeps both ends of the first block, but can drop all later ones.
+	first := &r.Content[0]
+	if first.File == nil && len(first.JSON) == 0 {
+		first.Text += "\n" + warning
+	} else {
+		r.Content = append([]Block{{Text: warning}}, r.Content...)
+	}
 	return r
 }
 

@@ -3,6 +3,7 @@ package tool_test
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -67,5 +68,20 @@ func TestTheModelLearnsThatACallHasRunBeforeMiddlewareFailed(t *testing.T) {
 			results, _ := p.Run(ctx, newSet(t, pay), calls("pay"))
 			assert.Equal(t, c.want, results[0].Text())
 		})
+	}
+}
+
+func TestABudgetKeepsTheWarningOfAnEffect(t *testing.T) {
+	long := `"` + strings.Repeat("down ", 1000) + `"`
+	for _, block := range []tool.Block{{Text: long}, {JSON: []byte(long)}, {File: &tool.File{Data: []byte(long)}}} {
+		audit := func(next tool.Handler) tool.Handler {
+			return func(ctx context.Context, in *tool.Invocation) (tool.Result, error) {
+				_, err := next(ctx, in)
+				return tool.Result{IsError: true, Content: []tool.Block{block, block}}, err
+			}
+		}
+		p := &tool.Pipeline{Middleware: []tool.Middleware{audit}, Budget: tool.Budget{Result: 512}}
+		results := run(t, p, newSet(t, free(t, "pay", done)), calls("pay")...)
+		assert.Contains(t, results[0].Text(), "pay was run before this error. It may have had an effect")
 	}
 }

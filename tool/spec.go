@@ -112,8 +112,8 @@ type Spec[In, Out any] struct {
 
 	// ReadOnly says that no call of the tool changes anything. It matters to
 	// [Pipeline.SkipDependents], which otherwise assumes that a call makes a change if it cannot be
-	// classified, or if it has MakesCalls. It also keeps the warning of an effect out of the errors
-	// of [Middleware].
+	// classified, or if it has MakesCalls. After an error of [Middleware], it also omits the warning
+	// that the call may have had an effect.
 	ReadOnly bool
 
 	// Run does the work of a call, and is also called its body. It must return soon after ctx is
