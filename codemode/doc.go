@@ -39,9 +39,9 @@
 //
 // Other errors that a program catches are not reported.
 //
-// If [tool.Pipeline.Observe] fails for a call of the program, no further call starts. The result is
-// then an error that names the failure, and warns that calls may have had an effect. That also holds
-// if it fails for a call's result after the program has ended.
+// If [tool.Pipeline.Observe] fails for a call of the program, no more of its calls start. The result
+// is then an error that names the failure, and warns if calls may have had an effect. That also holds
+// if Observe fails for a call's result after the program has ended.
 //
 // # Tools that cut their results
 //

@@ -35,9 +35,15 @@ const (
 )
 
 // hostFailureNotice returns the last line of a result whose calls the host could not run or record.
-func hostFailureNotice(err error) string {
-	reason := bounded(err.Error(), maxFailure)
-	return fmt.Sprintf("\nAn error in the host has stopped the work of the program: %s. %s", reason, effectsWarning)
+func (r *run) hostFailureNotice(err error) string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	notice := "\nAn error in the host has stopped the work of the program: " + bounded(err.Error(), maxFailure) + "."
+	hasRun := func(c call) bool { return c.ran }
+	if r.finished < r.submitted || slices.ContainsFunc(r.calls, hasRun) {
+		notice += " " + effectsWarning
+	}
+	return notice
 }
 
 // notices returns the lines that follow what the program has logged and returned.

@@ -65,3 +65,21 @@ func TestAFailedObserverIsReportedWithAWarning(t *testing.T) {
 		})
 	}
 }
+
+func TestAnObserverThatFailsBeforeAnyCallCausesNoWarning(t *testing.T) {
+	r := run(t, failingAt(tool.Started), newJournal().tools(t), codemode.Options{}, `await tools.edit({path: "a"})`)
+	assert.Contains(t, r.Text(), "None of its calls ran")
+	assert.NotContains(t, r.Text(), effectsWarning)
+}
+
+func TestAnAbandonedCallIsNoFailureOfTheHost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hang := newTool(t, tool.Spec[file, string]{Name: "hang", Timeout: time.Second, Run: func(context.Context, file) (string, error) {
+			<-t.Context().Done()
+			return "", nil
+		}})
+		r := run(t, new(tool.Pipeline), newSet(t, hang), codemode.Options{}, `return tools.hang({}).catch(e => e.message)`)
+		assert.Contains(t, r.Text(), "may still be running")
+		assert.False(t, r.IsError)
+	})
+}

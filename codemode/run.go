@@ -85,7 +85,7 @@ func (v *view) run(ctx context.Context, p program) (tool.Result, error) {
 	laneErr := lane.Wait()
 	if isHostFailure(ctx, laneErr) {
 		result.IsError = true
-		result.Content[0].Text += hostFailureNotice(laneErr)
+		result.Content[0].Text += r.hostFailureNotice(laneErr)
 	}
 	return result, nil
 }

@@ -167,6 +167,8 @@ func TestAnIteratorIsNamedAndNotUsedUp(t *testing.T) {
 
 		asyncIt + `console.log(it); for await (const item of it) return item`: `1`,
 
+		`return [new class extends Set { next() {} }([1]), new Proxy({a: 1}, {has() { throw 1 }}), {*[Symbol.iterator]() {}}]`: `[[1],{"a":1},{}]`,
+
 		`return [{}, [], new Set(), {next: 2, *[Symbol.iterator]() {}}, new class { next() {} }]`: `[{},[],[],{"next":2},{}]`,
 	} {
 		o, err := js.NewInProcess().Run(t.Context(), source, codemode.Bindings{}, codemode.Limits{})

@@ -125,14 +125,15 @@
       if (around.length > 200) return "[nested too deeply]";
       const kind = kindOf(value);
       if (kind === "Promise") return "[promise: await it]";
-      // Listing the items of an iterator would use it up, and might never end.
-      if ("next" in value && Object.keys(value).length === 0) {
-        if (Symbol.iterator in value) return "[iterator: use [...it] to get its items]";
-        if (Symbol.asyncIterator in value) return "[async iterator: use for await (const item of it) to get its items]";
-      }
       if (kind === "RegExp") return String(value);
       if (isError(value)) value = { name: value.name, message: value.message, toolName: value.toolName };
       else if (kind === "Map" || kind === "Set" || ArrayBuffer.isView(value) && kind !== "DataView") value = [...value];
+      const looksEmpty = !isArray(value) && Object.keys(value).length === 0;
+      // Listing the items of an iterator would use it up, and might never end.
+      if (looksEmpty && "next" in value) {
+        if (Symbol.iterator in value) return "[iterator: use [...it] to get its items]";
+        if (Symbol.asyncIterator in value) return "[async iterator: use for await (const item of it) to get its items]";
+      }
       around.push(value);
       return value;
     });
