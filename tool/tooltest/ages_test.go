@@ -2,9 +2,11 @@ package tooltest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -72,9 +74,10 @@ func TestTheClockHidesNoOtherDifference(t *testing.T) {
 	}{
 		"a cache":             {time.Second, []string{"fetched"}},
 		"a number in a cache": {time.Second, []string{"fetched 1"}},
+		"a cache by time":     {time.Second, []string{"fetched", "", "", "fetched"}},
 		"bad luck":            {time.Second, []string{"", "torn"}},
-		"every other run":     {time.Second, []string{"odd", "", "odd", ""}},
-		"chance":              {0, []string{"heads", "", "", "heads"}},
+		"every other run":     {time.Second, []string{"odd", "", "odd", "", "odd"}},
+		"chance":              {0, []string{"heads", "", "", "heads", "heads"}},
 	} {
 		for _, place := range []string{"result", "digest"} {
 			t.Run(name+"/"+place, func(t *testing.T) {
@@ -122,4 +125,40 @@ func TestTheUsersOwnFilesKeepTheirTimes(t *testing.T) {
 	after, err := os.Stat(file)
 	require.NoError(t, err)
 	assert.Equal(t, before.ModTime(), after.ModTime())
+}
+
+func TestAgesMayGrowOverManyRoundsInASubdirectory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		world := Directory(project)
+		whole, dir := world, world.Spellings("src")[0]
+		var top *keys.Root
+		world.New = func() (_ *keys.Root, err error) {
+			top, err = whole.New()
+			require.NoError(t, err)
+			return keys.OpenRoot(dir)
+		}
+		world.Close = func(root *keys.Root) error { return errors.Join(root.Close(), whole.Close(top)) }
+		world.Examples, world.Pairs = []tool.Call{callWithPath("age", dir, "b.txt")}, -1
+		c := newChecker(t, world, func(root *keys.Root) ([]*tool.Tool, error) {
+			age, err := onAbsolutePath("age", dir, root.Reads, func(name string) (int, error) {
+				time.Sleep(70 * time.Millisecond)
+				info, err := root.Stat(name)
+				if err != nil {
+					return 0, err
+				}
+				return int(time.Since(info.ModTime()).Seconds()), nil
+			})
+			return []*tool.Tool{age}, err
+		}, nil)
+		assert.Empty(t, c.compare(t, slices.Repeat(world.Examples, 2), 40).report)
+	})
+}
+
+func TestAgesExplainNothingInOtherWorlds(t *testing.T) {
+	_, haveAged := new(checker[string]).explainByAge(t, nil, outcome{world: "1"}, outcome{world: "2"})
+	assert.False(t, haveAged)
+}
+
+func TestAnEqualResultNeedsNoExplanationByAge(t *testing.T) {
+	assert.True(t, textChange{"1h", "1h"}.isPartOf(textChange{"1h", "1h 1s"}))
 }
