@@ -17,8 +17,8 @@ import (
 // StreamOpenAIChat is like [StreamOpenAI], but uses chat completions. It is not for models that want
 // their reasoning back, such as Gemini 3 and DeepSeek's thinking mode: the SDK drops it, and they
 // refuse the second request. For those, use package harness/openai, or [StreamGoogle] for Gemini.
-// Also use harness/openai if your server's streams have quirks that the package's documentation does
-// not list, such as the same index for all calls, or calls without a type.
+// Also use harness/openai if your server gives all calls the same index, omits their type, or has
+// other quirks that package sdks does not list.
 func StreamOpenAIChat(ctx context.Context, client openai.Client, tools tool.Tools, model, question string, show func(text string)) (answer string, err error) {
 	request, err := chatRequest(tools, model, question)
 	if err != nil {
@@ -129,7 +129,7 @@ func receiveChat(ctx context.Context, client openai.Client, request openai.ChatC
 
 // isGap reports whether the accumulator has made up a call, for an index that the server has skipped.
 func isGap(call openai.ChatCompletionMessageToolCallUnion) bool {
-	return call.ID == "" && call.Function.Name == "" && call.Function.Arguments == ""
+	return call.ID == "" && call.Type == "" && call.Function.Name == "" && call.Function.Arguments == ""
 }
 
 // reasonAfter returns why a completion has ended, once a further chunk has arrived. The accumulator

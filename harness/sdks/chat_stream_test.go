@@ -58,6 +58,7 @@ func TestAChatCallThatCannotBeReadIsAnError(t *testing.T) {
 	}
 	for chunk, want := range map[string]string{
 		callChunk("", 200, drawDog):             `"index":200`,
+		second(`"type":"function"`):             "no name",
 		second(`"id":"d"`):                      "no name",
 		second(`"function":{"arguments":"{}"}`): "no name",
 	} {
@@ -81,4 +82,10 @@ func TestMissingArgumentsGoBackAsAnObject(t *testing.T) {
 	_, sentBack, err := chatWith(t, onlyName, callChunk("", 1, "null"))
 	require.NoError(t, err)
 	assert.Equal(t, []string{"{}", "{}"}, sentBack)
+}
+
+func TestACallWithOnlyANameIsNoGap(t *testing.T) {
+	ran, _, err := chatWith(t, `{"choices":[{"delta":{"tool_calls":[{"function":{"name":"draw"}}]}}]}`)
+	require.NoError(t, err)
+	assert.Len(t, ran, 1)
 }

@@ -19,8 +19,8 @@
 //   - No call runs that the provider has cut off or refused.
 //   - Huge results are shortened, and the images and notes of results reach the model.
 //   - If Anthropic pauses a turn, the message is sent back. Google's SDK continues by itself.
-//   - The loop for chat completions replaces call IDs that are empty or repeated, and accepts gaps in
-//     the indexes of calls and chunks whose IDs differ. In the history, it puts {} in place of
+//   - The loop for chat completions replaces call IDs that are empty or repeated, and accepts chunks
+//     whose IDs differ, and gaps in the calls' indexes. In the history, it puts {} in place of
 //     arguments that are not a JSON object. [StreamOpenAIChat] says what it cannot handle.
 //
 // They leave the following to you:
