@@ -42,7 +42,7 @@ func (out output) missing(command string, timeout time.Duration, isTooLong bool)
 			"If it is safe to repeat, a larger timeout can help.", timeout.Seconds())
 		return out.unfinished(text, command, isTooLong)
 	case out.diedOfSignal():
-		const text = "A command was killed by a signal before it had finished, as in a crash."
+		const text = "A command was killed by a signal, as in a crash, so it may not have finished."
 		return out.unfinished(text, command, isTooLong)
 	case isTooLong && out.KilledBackground:
 		return outputLeftOut + " Background jobs were killed."
@@ -73,12 +73,12 @@ func (out output) diedOfSignal() bool {
 	// If bash outlives the program, as with 2>&1, it exits with 128 plus the signal's number. A
 	// program can choose such a code too, so the output must also have bash's name for the signal.
 	signal := syscall.Signal(out.ExitCode - 128)
-	if signal <= 0 || signal == syscall.SIGPIPE { // SIGPIPE means that a reader such as head has enough
+	if signal <= 0 || signal == syscall.SIGINT || signal == syscall.SIGPIPE { // bash names neither
 		return false
 	}
 	name := signal.String()
 	capitalized := strings.ToUpper(name[:1]) + name[1:]
-	return strings.Contains(out.Output, capitalized)
+	return strings.Contains(out.Output, capitalized) // even within a word: a crash can cut one off
 }
 
 // add adds text to the end of the output.

@@ -16,10 +16,11 @@ func TestLeftOutTellsOfACrashButNotOfAnExitCode(t *testing.T) {
 	t.Setenv("LC_ALL", "C")
 	root := newRoot(t)
 	hasCrashed := map[string]bool{
-		"yes | head":              false,
-		"exit 137":                false,
-		"echo Killed; exit 1":     false,
-		"echo Signal 0; exit 128": false,
+		"yes | head":                       false,
+		"echo KeyboardInterrupt; exit 130": false,
+		"exit 137":                         false,
+		"echo Killed; exit 1":              false,
+		"echo Signal 0; exit 128":          false,
 		"echo Broken pipe; set -o pipefail; yes | head": false,
 	}
 	for _, signal := range []string{"KILL", "SEGV", "ABRT", "FPE", "BUS", "TERM"} {
