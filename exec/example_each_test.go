@@ -9,8 +9,8 @@ import (
 	"github.com/keywave-go/keywave/plan"
 )
 
-// How do I run calls of my own type? The payments from each account run in the model's order, the
-// two accounts overlap, and a failure stops no other call.
+// How do I run calls of my own type? The payments from each account run in the model's order, those
+// from different accounts can overlap, and a failure stops no other call.
 func ExampleEach() {
 	type payment struct {
 		account string
@@ -21,7 +21,7 @@ func ExampleEach() {
 
 	claims := func(p payment) plan.Call { return plan.Writes("accounts/" + p.account) }
 	pay := func(_ context.Context, p payment) (left int, err error) {
-		balance := balances[p.account] // needs no lock
+		balance := balances[p.account] // needs no lock: calls on one account never overlap
 		if *balance < p.amount {
 			return 0, errors.New("not enough money")
 		}
@@ -45,8 +45,8 @@ func ExampleEach() {
 	// cafe: 5 left
 }
 
-// How do I put a policy before my calls? It gets them one at a time, in the model's order, so it can
-// keep a budget without a lock. The approved calls can still overlap.
+// How do I check my calls against a policy? It gets them one at a time, in the model's order, so it
+// can keep a budget without a lock. The approved calls can still overlap.
 func ExampleEachApproved() {
 	type refund struct {
 		order  string

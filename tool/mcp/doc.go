@@ -61,7 +61,10 @@
 //
 // Every list that turns tools off also accepts a tool's name in the Set, such as db__drop, and
 // patterns that contain its two underscores, such as db__d*. Lists of allowed tools, such as
-// includeTools, need the name that the client uses.
+// includeTools, do not accept that name.
+//
+// A server with the transport HTTP+SSE may name another host for its messages only if its entry has
+// "type": "sse". That host does not get the entry's headers.
 //
 // Only the named file is read. For .mcp.json and .claude.json, so are the .claude/settings files of
 // the project and the user. So a tool stays on if it was turned off only in a client's menus, by an

@@ -41,5 +41,6 @@ func TestTheNameInTheSetTurnsAToolOffButNeverOn(t *testing.T) {
 	}
 	assert.Equal(t, read, openCode(wipe+`: false`))
 	assert.Equal(t, read, openCode(`"my_db__*": false, "my_db__read": true`))
+	assert.Equal(t, read, openCode(`"my_db__*": false, "my_db_read": true`))
 	assert.Empty(t, openCode(`"*": false, "my_db__read": true`))
 }

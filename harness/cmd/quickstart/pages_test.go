@@ -18,7 +18,7 @@ var (
 	repository = os.DirFS("../../..")
 
 	codeBlock = regexp.MustCompile("(?s)```(\\w*)\n(.*?)```")
-	link      = regexp.MustCompile(`(?:\]\(|src="|srcset=")([^)"]+)`)
+	link      = regexp.MustCompile(`(?m)(?:\]\(|^\[\w+\]: |src="|srcset=")([^)"\n]+)`)
 	heading   = regexp.MustCompile(`(?m)^#+ (.*)`)
 	notAnchor = regexp.MustCompile(`[^\w -]`)
 )

@@ -11,6 +11,7 @@ import (
 	"github.com/keywave-go/keywave/harness/session"
 )
 
+// errStopped is stored in the log by its text, where noteStop looks for it.
 var errStopped = errors.New("the user has stopped the request")
 
 // stop cancels all requests of a session in this process, and then ends its turn if that is paused.

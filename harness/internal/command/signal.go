@@ -10,7 +10,8 @@ import (
 	"syscall"
 )
 
-// ErrInterrupted is the cause of an [Interruptible] context after Ctrl+C.
+// ErrInterrupted is the cause of an [Interruptible] context after Ctrl+C. Package stopnote looks
+// for its text in logs, and for that of a signalError, so keep both.
 var ErrInterrupted = errors.New("the user pressed Ctrl+C")
 
 // An interruptKey finds the cancel function that the next Ctrl+C calls.

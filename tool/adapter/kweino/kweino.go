@@ -41,7 +41,7 @@
 // # Panics and cancels
 //
 // If you want to resume a run later, cancel it with adk.CancelAfterToolCalls, or for a graph with
-// [compose.WithGraphInterrupt], and set no timeout. Both wait for all calls of the message. After
+// [compose.WithGraphInterrupt], and set no timeout. Both let the calls finish first. After
 // adk.CancelImmediate or a timeout, a resume can repeat calls that had finished. With streaming, it
 // can do so even where eino without the guard would not. It can also tell the model that a queued
 // call was not run, instead of running it.
