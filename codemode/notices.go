@@ -36,9 +36,7 @@ const (
 
 // hostFailureNotice returns the last line of a result whose calls the host could not run or record.
 func (r *run) hostFailureNotice(err error) string {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	notice := "\nAn error in the host has stopped the work of the program: " + bounded(err.Error(), maxFailure) + "."
+	notice := "An error in the host has stopped the work of the program: " + bounded(err.Error(), maxFailure) + "."
 	hasRun := func(c call) bool { return c.ran }
 	if r.finished < r.submitted || slices.ContainsFunc(r.calls, hasRun) {
 		notice += " " + effectsWarning

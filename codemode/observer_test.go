@@ -83,3 +83,19 @@ func TestAnAbandonedCallIsNoFailureOfTheHost(t *testing.T) {
 		assert.False(t, r.IsError)
 	})
 }
+
+// An observer and middleware that write to the same store fail together.
+func TestMiddlewareThatFailsTooKeepsTheWarning(t *testing.T) {
+	p := failingAt(tool.Started)
+	p.Middleware = []tool.Middleware{func(next tool.Handler) tool.Handler {
+		return func(ctx context.Context, c *tool.Invocation) (tool.Result, error) {
+			r, err := next(ctx, c)
+			if err != nil || c.Parent != nil {
+				return r, err
+			}
+			return r, errors.New("disk full")
+		}
+	}}
+	r := run(t, p, newJournal().tools(t), codemode.Options{}, `await tools.shell({}); await tools.edit({}).catch(() => {})`)
+	assert.Contains(t, r.Text(), "may have had an effect")
+}

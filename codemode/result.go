@@ -12,16 +12,21 @@ import (
 )
 
 // result returns the result of run_code.
-func (r *run) result(o Outcome, cancelled bool) tool.Result {
+func (r *run) result(o Outcome, cancelled bool, hostErr error) tool.Result {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if o.Failure == OutputLimit && r.filesFillOutput() { // after a failure, a model would repeat the calls
 		o.Failure, o.Value = "", quote("[The value is too long to be shown. The files of the calls are attached: do not return their data.]")
 	}
-	out := tool.Text(r.withoutFiles(r.text(o)))
+	text := r.withoutFiles(r.text(o))
+	if hostErr != nil {
+		text += "\n" + r.hostFailureNotice(hostErr)
+	}
+	out := tool.Text(text)
 	out.Content = append(out.Content, r.files...)
 	out.Notes, out.EndsTurn = r.notes, r.endsTurn
-	if o.Failure != "" && !cancelled { // the pipeline describes a call that was cancelled
+	hasFailed := o.Failure != "" || hostErr != nil
+	if hasFailed && !cancelled { // the pipeline describes a call that was cancelled
 		out.Code = tool.ProgramFailed
 	}
 	return out

@@ -79,27 +79,22 @@ func (v *view) run(ctx context.Context, p program) (tool.Result, error) {
 		return tool.Result{}, fmt.Errorf("the program was stopped, because its calls cannot be run: %w. %s",
 			failed, effectsWarning)
 	}
-	result := r.result(o, cancelled)
 	// The lane can fail after the end of the program. And if the observer fails before a call has
 	// settled, the program only gets errors, which it can catch.
-	laneErr := lane.Wait()
-	if isHostFailure(ctx, laneErr) {
-		result.IsError = true
-		result.Content[0].Text += r.hostFailureNotice(laneErr)
-	}
-	return result, nil
+	hostErr := hostFailure(ctx, lane.Wait())
+	return r.result(o, cancelled, hostErr), nil
 }
 
-// isHostFailure reports whether a program's lane has ended because of something like a failed
-// observer, and not because the program or one of its calls was ended.
-func isHostFailure(ctx context.Context, laneErr error) bool {
-	for _, ordinary := range []error{nil, errEnded, errLate, context.Cause(ctx)} {
-		if errors.Is(laneErr, ordinary) {
-			return false
-		}
-	}
+// hostFailure returns the error of a program's lane, such as that of an observer. It returns nil if
+// the error only says that the program or one of its calls was ended.
+func hostFailure(ctx context.Context, laneErr error) error {
+	hasEnded := errors.Is(laneErr, errEnded) || errors.Is(laneErr, errLate)
+	isCancelled := errors.Is(laneErr, context.Cause(ctx))
 	_, isAbandoned := errors.AsType[*exec.AbandonedError](laneErr)
-	return !isAbandoned
+	if hasEnded || isCancelled || isAbandoned {
+		return nil
+	}
+	return laneErr
 }
 
 // limitTime stops the program when [Limits.Total] is used up.
