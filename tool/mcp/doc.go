@@ -59,12 +59,9 @@
 // turned off is not added to the Set. You get a warning if an entry has a setting that keywave
 // ignores.
 //
-// Every list that turns tools off also accepts a tool's name in the Set, such as db__drop, and
-// patterns that contain its two underscores, such as db__d*. Lists of allowed tools, such as
+// Every list that turns tools off also accepts a tool's name in the Set, such as db__drop.
+// Wildcards can follow the two underscores, as in db__d*. Lists of allowed tools, such as
 // includeTools, do not accept that name.
-//
-// A server with the transport HTTP+SSE may name another host for its messages only if its entry has
-// "type": "sse". That host does not get the entry's headers.
 //
 // Only the named file is read. For .mcp.json and .claude.json, so are the .claude/settings files of
 // the project and the user. So a tool stays on if it was turned off only in a client's menus, by an
@@ -76,6 +73,9 @@
 // In an envFile, a quoted value that begins like C:\a, .\a or \\host keeps all its backslashes. In
 // other double quotes, \n, \r\n, \\, \$ and quotes are escapes, and other backslashes stay. Unlike in
 // VS Code, a # within a word begins no comment, and a quoted value can have several lines.
+//
+// A server with the transport HTTP+SSE may name another host for its messages only if its entry has
+// "type": "sse". That host does not get the entry's headers.
 //
 // # Servers that fail
 //

@@ -95,10 +95,13 @@ func wildcards(patterns ...string) *regexp.Regexp {
 }
 
 // wildcardsInSet is wildcards for the names that tools have in the Set, such as db__drop. It uses
-// only patterns of that form, because d* would match every tool of the server db.
+// only patterns that spell out the server, because d* or *__* would match every tool of db.
 func wildcardsInSet(patterns ...string) *regexp.Regexp {
-	lacksServer := func(pattern string) bool { return !strings.Contains(pattern, "__") }
-	return wildcards(slices.DeleteFunc(slices.Clone(patterns), lacksServer)...)
+	hasWildcardInServer := func(pattern string) bool {
+		server, _, _ := strings.Cut(pattern, "__")
+		return strings.ContainsAny(server, "*?")
+	}
+	return wildcards(slices.DeleteFunc(slices.Clone(patterns), hasWildcardInServer)...)
 }
 
 func (s *switches) serverIsOn(name string) bool {

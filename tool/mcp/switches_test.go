@@ -31,6 +31,7 @@ func TestTheNameInTheSetTurnsAToolOffButNeverOn(t *testing.T) {
 	}
 	assert.Equal(t, read, inEntry(`"disabledTools": ["my_db__w*"]`))
 	assert.Equal(t, both, inEntry(`"disabledTools": ["m*", "other__read"]`))
+	assert.Equal(t, both, inEntry(`"disabledTools": ["*__*", "?????__read"]`), "these mean names at the server")
 	assert.Empty(t, inEntry(`"includeTools": ["my_db__read"]`))
 
 	for _, list := range []string{`"permissions": {"deny": [%s]}`, `"tools": {"exclude": [%s]}`, `"excludeTools": [%s]`} {
