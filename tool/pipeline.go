@@ -239,7 +239,7 @@ type Handler func(ctx context.Context, c *Invocation) (Result, error)
 // If the Handler returns an error, or an error result without a code, although the body has run and
 // has not failed, the model also reads that the call may have had an effect. That warning is left
 // out for a tool with [Spec.ReadOnly], and for a call that has claims and only reads them. To avoid
-// it after a rollback, return no error, but a result with your text and the code [Withheld].
+// it after a rollback, return a nil error and a result with your text and the code [Withheld].
 //
 // For a call that a program has made, these texts go to the program, so the model does not read them
 // if the program catches the error. Package codemode counts such a call as run, even after a rollback.

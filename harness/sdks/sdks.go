@@ -19,7 +19,7 @@
 //   - No call runs that the provider has cut off or refused.
 //   - Huge results are shortened, and the images and notes of results reach the model.
 //   - If Anthropic pauses a turn, the message is sent back. Google's SDK continues by itself.
-//   - The loop for chat completions replaces call IDs that are empty or repeated, and accepts chunks
+//   - The loop for chat completions replaces call IDs that are empty or repeated. It accepts chunks
 //     whose IDs differ, and gaps in the calls' indexes. In the history, it puts {} in place of
 //     arguments that are not a JSON object. [StreamOpenAIChat] says what it cannot handle.
 //

@@ -73,12 +73,14 @@ func (out output) diedOfSignal() bool {
 	// If bash outlives the program, as with 2>&1, it exits with 128 plus the signal's number. A
 	// program can choose such a code too, so the output must also have bash's name for the signal.
 	signal := syscall.Signal(out.ExitCode - 128)
-	if signal <= 0 || signal == syscall.SIGINT || signal == syscall.SIGPIPE { // bash names neither
+	bashIsSilent := signal == syscall.SIGINT || signal == syscall.SIGPIPE
+	if signal <= 0 || bashIsSilent {
 		return false
 	}
 	name := signal.String()
 	capitalized := strings.ToUpper(name[:1]) + name[1:]
-	return strings.Contains(out.Output, capitalized) // even within a word: a crash can cut one off
+	// The name need not begin a word, because the program can die in the middle of a line.
+	return strings.Contains(out.Output, capitalized)
 }
 
 // add adds text to the end of the output.
