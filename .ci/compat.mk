@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat 43392b39ad2cf3183272882cc3faeb793b1b229b $(MODULES)
+	.ci/compat 557dc55798d6f1fa4ee4c85755a073704df4cecc $(MODULES)
