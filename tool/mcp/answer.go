@@ -16,6 +16,7 @@ import (
 // An answer is the response to a call as the server has sent it. The SDK drops the members that it
 // does not know, and the whole response if the call was cancelled.
 type answer struct {
+	call     context.Context // is done before the server hears of a cancel
 	awaited  context.Context // is done when it has come, or is no longer wanted
 	end      context.CancelFunc
 	response atomic.Pointer[jsonrpc.Response]
@@ -25,7 +26,7 @@ type answerKey struct{}
 
 // expectAnswer returns the context for a call, by which the transport finds its answer.
 func expectAnswer(ctx context.Context) (context.Context, *answer) {
-	a := new(answer)
+	a := &answer{call: ctx}
 	a.awaited, a.end = context.WithCancel(context.Background())
 	return context.WithValue(ctx, answerKey{}, a), a
 }
@@ -38,6 +39,10 @@ func answerOf(ctx context.Context) *answer {
 
 // offer keeps a response if it ends the call.
 func (a *answer) offer(r *jsonrpc.Response) {
+	isCancelled := a.call.Err() != nil
+	if isCancelled && r.Error != nil && link.OnlyConfirmsCancel(r.Error.Error()) {
+		return // the next change must not overlap the rest of this one
+	}
 	if !link.NeedsInput(r.Result) && !isLost(r.Error) {
 		a.response.Store(r)
 		a.end()
@@ -76,6 +81,7 @@ func (t *tap) Write(ctx context.Context, m jsonrpc.Message) error {
 }
 
 func (t *tap) keepSchemas(r *jsonrpc.Response) {
+	t.listeners.Delete(r.ID)
 	for _, listed := range link.Tools(r.Result) {
 		_ = listed.InputSchema.Compact()
 		t.owner.schemas.LoadOrStore(listed.Name, json.RawMessage(listed.InputSchema))
@@ -87,7 +93,7 @@ func (t *tap) Read(ctx context.Context) (jsonrpc.Message, error) {
 		m, err := t.Connection.Read(ctx)
 		switch m := m.(type) {
 		case *jsonrpc.Response:
-			if listener, found := t.listeners.LoadAndDelete(m.ID); found {
+			if listener, found := t.listeners.Load(m.ID); found {
 				listener.(func(*jsonrpc.Response))(m)
 			}
 		case *jsonrpc.Request:

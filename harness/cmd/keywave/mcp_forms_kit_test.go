@@ -60,6 +60,8 @@ type mockServer struct {
 	serverEntry
 	calls    chan *mockCall
 	restarts atomic.Int32 // is the id of all valid sessions
+
+	confirmsCancel atomic.Pointer[mockCall] // gets the answer of Python's SDK at the next cancel
 }
 
 const (
@@ -144,6 +146,7 @@ func (s *mockServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c := &mockCall{write: func(line string) { lines <- line }, hangUp: hangUp}
 	body, _ := io.ReadAll(r.Body)
 	if c.decode(body) != nil || c.ID == nil || c.Method == "" {
+		s.handle(c)
 		w.WriteHeader(http.StatusAccepted)
 		return
 	}
@@ -177,6 +180,11 @@ func (s *mockServer) handle(c *mockCall) {
 		c.result(`{}`)
 	case "tools/call":
 		s.calls <- c
+	case "notifications/cancelled":
+		call := s.confirmsCancel.Swap(nil)
+		if call != nil {
+			call.write(fmt.Sprintf(`{"jsonrpc":"2.0","id":%s,"error":{"code":0,"message":"Request cancelled"}}`, call.ID))
+		}
 	}
 }
 

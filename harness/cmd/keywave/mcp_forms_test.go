@@ -328,6 +328,15 @@ var formScenarios = []struct {
 		s.gets(s.client, `"id"`)
 		s.finish(s.other, s.nextCall())
 	}},
+	{name: "a confirmed cancel keeps the claims", forms: formsWithClient,
+		options: &formOptions{cancelWait: briefWait}, run: func(s formTrial) {
+			s.client.send("change")
+			s.server.confirmsCancel.Store(s.nextCall())
+			began := time.Now()
+			s.client.cancelLast()
+			s.change(s.other)
+			assert.GreaterOrEqual(s, time.Since(began), briefWait)
+		}},
 	{name: "a cancelled read frees its claims", forms: formsWithClient, options: &formOptions{}, run: func(s formTrial) {
 		s.client.send("look")
 		s.nextCall()
@@ -337,7 +346,7 @@ var formScenarios = []struct {
 		options: &formOptions{timeout: callTimeout, cancelWait: briefWait}, run: func(s formTrial) {
 			began := time.Now()
 			s.client.send("change")
-			s.nextCall()
+			s.server.confirmsCancel.Store(s.nextCall())
 			s.change(s.other)
 			assert.GreaterOrEqual(s, time.Since(began), callTimeout+briefWait)
 			s.gets(s.client, "may have had an effect")

@@ -200,6 +200,8 @@ func (r *relay) noteResponse(m link.Message) {
 	case failure != nil && failure.Outcome == link.Unknown:
 		r.abandon(q)
 		return
+	case q.unwanted && link.OnlyConfirmsCancel(link.Member[string](m.Error, "message")):
+		return // the next change must not overlap the rest of this one, so abandon keeps waiting
 	case q.method == "tools/list":
 		for _, t := range link.Tools(m.Result) {
 			r.hints[t.Name] = t.ReadOnlyHint()

@@ -114,6 +114,34 @@ func TestCancelledCalls(t *testing.T) {
 	})
 }
 
+func TestAConfirmedCancelIsPassedOnButFreesNoWrite(t *testing.T) {
+	for _, c := range []struct {
+		tool, words    string
+		cancels, holds bool
+	}{
+		{"put", "Request cancelled", true, true},
+		{"put", "Request cancelled", false, false},
+		{"put", "request cancelled by the peer", true, false},
+		{"look", "Request cancelled", true, false},
+	} {
+		inWorld(t, noRules(), func(w *world) {
+			w.client.say(ask(9, "tools/list"))
+			w.server.say(answer(9, toolList))
+			w.client.say(toolCall(1, c.tool))
+			if c.cancels {
+				w.client.say(cancel(1))
+			}
+			failure := `{"jsonrpc":"2.0","id":1,"error":{"code":0,"message":"` + c.words + `"}}`
+			w.server.say(failure)
+			assert.Equal(w, []string{answer(9, toolList), failure}, w.client.got())
+			assert.Equal(w, c.holds, w.holdsClaims(), c)
+			time.Sleep(grace)
+			assert.False(w, w.holdsClaims())
+			assert.Empty(w, w.client.got())
+		})
+	}
+}
+
 func TestACallWhoseConnectionBrokeKeepsItsClaimsForAWhile(t *testing.T) {
 	inWorld(t, noRules(), func(w *world) {
 		w.client.say(toolCall(1, "put"))

@@ -47,6 +47,12 @@ func (m Message) Cancels() string {
 	return IDKey(Raw(m.Params, "requestId"))
 }
 
+// OnlyConfirmsCancel reports whether the error for a cancelled request leaves open that its work
+// continues. Python's SDK sends these words, with the code 0 or -32800, without waiting for the
+// tool's threads. The match is exact, because Go's SDK has similar words for a handler that has
+// returned. The other official SDKs answer after the handler, or not at all.
+func OnlyConfirmsCancel(errorMessage string) bool { return errorMessage == "Request cancelled" }
+
 // NeedsInput reports whether a result asks the client to repeat its request with more input.
 func NeedsInput(result []byte) bool {
 	const kind = "input_required"
