@@ -19,7 +19,9 @@
 //
 // The gateway passes the client's roots to the servers, and the servers' instructions to the
 // client. For calls outside of programs, it passes on arguments, results and errors unchanged, as
-// well as those fields of a progress notification that the protocol defines.
+// well as those fields of a progress notification that the protocol defines. The exception is a
+// server's first result after a restart or an expired session: a text at its end warns the model
+// that the server may have lost its state. For a call of a program, the result of run_code has it.
 //
 // A client gets instructions only when it connects, so it lacks those of a server that has needed
 // more than 8 seconds to start, although that server's tools are added later.
@@ -33,7 +35,9 @@
 // result as {"result": value}, and sees the tool without its output schema.
 //
 // The gateway uses 2026-07-28 with a server only if the server refuses the initialize request, or
-// has no sessions. With all other servers, it uses an older revision.
+// if it has no sessions and declares listChanged for its tools. With all other servers, it uses an
+// older revision. A stateless server in Python lacks that declaration, so it gets no roots, and the
+// tools that it adds later are not offered. On version 2 of Python's SDK, both work through the relay.
 //
 // # Roots and revision 2026-07-28
 //

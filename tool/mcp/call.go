@@ -22,7 +22,8 @@ import (
 
 // Call makes a call for a host that passes it on, and returns the result as the server has sent it.
 // It waits for no other call. The name is that in the Set. An error of the server is a
-// [*jsonrpc.Error].
+// [*jsonrpc.Error]. If the server has begun a new session, the next result gets one more text at the
+// end of its content, which tells the model so.
 //
 // progress can be nil. It must not block.
 func (c *Client) Call(ctx context.Context, params sdk.CallToolParams, progress func(*sdk.ProgressNotificationParams)) (json.RawMessage, error) {
@@ -38,7 +39,11 @@ func (c *Client) Call(ctx context.Context, params sdk.CallToolParams, progress f
 		}
 	}
 	params.Name, params.Meta = origin.Tool.Name, maps.Clone(params.Meta)
-	return s.forward(ctx, origin.Tool, &params, progress)
+	sent, err := s.forward(ctx, origin.Tool, &params, progress)
+	if err != nil {
+		return nil, err
+	}
+	return s.withWarning(ctx, sent), nil
 }
 
 // call is the body of a tool of the server.
@@ -52,7 +57,15 @@ func (s *server) call(ctx context.Context, t *sdk.Tool, arguments json.RawMessag
 	if err != nil {
 		return tool.Result{}, err
 	}
-	return result(r)
+	out, err := result(r)
+	if err != nil {
+		return tool.Result{}, err
+	}
+	warning := s.takeWarning(ctx)
+	if warning != "" { // as a note, because a program may parse the content
+		out.Notes = []tool.Note{{Content: tool.Text(warning).Content}}
+	}
+	return out, nil
 }
 
 // forward calls a tool of the server. It never repeats a call that can have run.

@@ -150,6 +150,7 @@ type server struct {
 	changed   chan chan struct{} // asks for the list of tools to be read, and the channel to be closed then
 	announced atomic.Int64       // how often the server has said that its tools have changed
 	progress  sync.Map           // func(*sdk.ProgressNotificationParams) for each call that runs, by its token
+	state     stateWatch
 
 	mu      sync.Mutex
 	conn    *connection       // nil: there is no connection

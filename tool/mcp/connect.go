@@ -50,6 +50,7 @@ func (s *server) run() {
 		began := time.Now()
 		c, err := s.connect()
 		if err == nil {
+			s.state.beginSession()
 			s.setConnected(c, nil)
 			err = c.close(s.follow(c))
 		}

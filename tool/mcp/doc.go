@@ -19,6 +19,9 @@
 // shows the same data in another form, such as rounded numbers, the model gets both. Long members
 // that the content repeats are left out of a structured result, and so is long base64.
 //
+// Arguments are checked against the tool's schema before they are sent. In a pattern, \w and \d match
+// only ASCII, unlike in Python. So ^\w+$ refuses "Zürich", even if the server would accept it.
+//
 // # Which calls overlap
 //
 // Servers do not say which of their calls can run at the same time, so you declare that in rules. A
@@ -88,6 +91,11 @@
 // its tools fail. A call that may have run is never repeated: if the connection ends meanwhile, its
 // result says that it may have had an effect. If a result is too large, only its call fails.
 // MCP.md in harness/cmd/keywave has the limits.
+//
+// A new session or process lacks what earlier calls have selected or opened, such as a project. Calls
+// still run there, and the first result that the server sends gets a note that warns the model. In a
+// loop of your own, send the Notes of each [tool.Result] to the model too. There is no note if you
+// continue a conversation with a new Client, or if a server over HTTP has no sessions.
 //
 // If a server answers input_required, the Client repeats the call. If a server's list of tools does
 // not end, the Client stops after ten pages without a new tool, or at the limit on tools. It uses

@@ -45,11 +45,16 @@ func (s *server) address() link.Address {
 	return link.Address{
 		URL: s.URL, Header: header, Limit: link.MaxDecoded, CancelWait: s.CancelWait,
 		SSE:         s.Type == "sse" || s.Type == "" && strings.HasSuffix(s.URL, "/sse"),
-		LoginAdvice: passToken, Warn: s.logProblem, Renewed: s.toolsChanged,
+		LoginAdvice: passToken, Warn: s.logProblem, Renewed: s.sessionRenewed,
 	}
 }
 
 func (s *server) logProblem(problem string) { s.Log.Info(problem) }
+
+func (s *server) sessionRenewed() {
+	s.state.beginSession()
+	s.toolsChanged()
+}
 
 func (s *server) toolsChanged() {
 	s.mu.Lock() // or listed could end up as the older one of two channels

@@ -130,6 +130,11 @@ func toMCP(r tool.Result) *sdk.CallToolResult {
 	for _, b := range r.Content {
 		out.Content = append(out.Content, content(b))
 	}
+	for _, note := range r.Notes { // MCP has no other place for them
+		for _, b := range note.Content {
+			out.Content = append(out.Content, content(b))
+		}
+	}
 	if len(r.Value) > 0 {
 		out.StructuredContent = r.Value
 	}

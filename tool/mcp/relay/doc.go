@@ -50,7 +50,8 @@
 //
 // The relay uses a ping to find out whether the server has lost the session. It repeats a call in a
 // new session only if the server has refused both the call and the ping with the same status, below
-// 500.
+// 500. Because the relay changes no result, the model is not told of the new session, although what
+// it had selected or opened in the old one is gone.
 //
 // # A server's process
 //

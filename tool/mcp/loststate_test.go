@@ -1,0 +1,94 @@
+package mcp_test
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/mcp"
+)
+
+const newSession = "The server s has begun a new session."
+
+func TestAnExpiredSessionIsToldOnce(t *testing.T) {
+	server := sdk.NewServer(&sdk.Implementation{Name: "s"}, nil)
+	get := &sdk.Tool{Name: "get", Annotations: &sdk.ToolAnnotations{ReadOnlyHint: true}}
+	sdk.AddTool(server, get, func(context.Context, *sdk.CallToolRequest, struct{}) (*sdk.CallToolResult, any, error) {
+		return &sdk.CallToolResult{Content: []sdk.Content{&sdk.TextContent{Text: "got"}}}, nil, nil
+	})
+	web := httptest.NewServer(sdk.NewStreamableHTTPHandler(func(*http.Request) *sdk.Server { return server }, nil))
+	t.Cleanup(web.Close)
+	tools, _, err := start(t, mcp.Server{Name: "s", URL: web.URL, TrustHints: true})
+	require.NoError(t, err)
+
+	// Before the first result, there is nothing to lose.
+	for _, step := range []struct {
+		expires bool
+		notes   int
+	}{{true, 0}, {false, 0}, {true, 1}, {false, 0}, {true, 1}} {
+		if step.expires {
+			for session := range server.Sessions() {
+				require.NoError(t, session.Close())
+			}
+		}
+		results, err := tool.Run(t.Context(), tools, slices.Repeat([]tool.Call{{Name: "s__get"}}, 4))
+		require.NoError(t, err)
+		var notes []tool.Note
+		for _, r := range results {
+			assert.Equal(t, "got", r.Text())
+			notes = append(notes, r.Notes...)
+		}
+		require.Len(t, notes, step.notes)
+		for _, note := range notes {
+			assert.Contains(t, note.Content[0].Text, newSession)
+		}
+	}
+}
+
+func TestARestartIsToldWithTheFirstUsableResult(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		responses := make(chan string, 1)
+		s := &script{tools: []any{definition("get")}, call: func(c *scripted, id, _ json.RawMessage) {
+			response := <-responses
+			if response == "exit" {
+				c.Close()
+				return
+			}
+			c.send(`{"jsonrpc":"2.0","id":%s,%s}`, id, response)
+		}}
+		tools, client, err := start(t, mcp.Server{Name: "s", Transport: s.transport})
+		require.NoError(t, err)
+		call := func(response string) string {
+			responses <- response
+			result, _ := client.Call(t.Context(), sdk.CallToolParams{Name: "s__get"}, nil)
+			time.Sleep(time.Minute)
+			return string(result)
+		}
+		for result, want := range map[string]string{
+			`{"content":[{"type":"text","text":"a"}], "n":9007199254740993}`: `"a"},.*` + newSession + `.*"n":9007199254740993`,
+			`{"isError":true}`: newSession + `.*"isError":true`,
+		} {
+			assert.Equal(t, result, call(`"result":`+result))
+			call("exit")
+			call(`"error":{"code":-32602,"message":"no"}`)
+			for _, damaged := range []string{`{"content":"a"}`, `[]`, `null`} {
+				assert.Equal(t, damaged, call(`"result":`+damaged))
+			}
+			responses <- `"result":{"content":"a"}`
+			assert.Contains(t, run(t, tools, "s__get"), "cannot be read")
+
+			assert.Regexp(t, want, call(`"result":`+result))
+			assert.Equal(t, result, call(`"result":`+result))
+		}
+	})
+}
