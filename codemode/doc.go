@@ -24,7 +24,7 @@
 // # The result for the model
 //
 // The model reads what the program logs and returns. If the program fails, the result has the code PROGRAM_FAILED and says why, and
-// how many of the calls have run. The files and notes of the calls, such as images, become part of the result.
+// how many of the calls have succeeded. The files and notes of the calls, such as images, become part of the result.
 // If the program also logs or returns such a file in base64, a short note stands in its place. If
 // the files make the returned value too long, a note replaces the whole value.
 //
@@ -34,10 +34,13 @@
 //   - results that a tool has cut;
 //   - the number of calls beyond [Limits.Calls], even if the program has caught their errors;
 //   - successful calls whose results had not reached the program when it returned;
+//   - calls that have failed but may have had an effect, even if the program has caught their errors,
+//     as after a timeout, a panic, an error of middleware, or a lost connection to an MCP server;
 //   - errors that the program has not handled;
 //   - a program that has made no call, and has logged and returned nothing.
 //
-// Other errors that a program catches are not reported.
+// Other errors that a program catches are not reported. Those are a tool's own errors, those of calls
+// that only read or did not run, and results that the host has withheld with a text of its own.
 //
 // If [tool.Pipeline.Observe] fails for a call of the program, no more of its calls start. The result
 // is then an error that names the failure, and warns if calls may have had an effect. That also holds

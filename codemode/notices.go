@@ -28,6 +28,8 @@ const (
 		"To wait for calls, await each async function that makes them: " +
 		"await main(), or await Promise.all(list.map(f))."
 
+	uncertainHeading = "These calls have failed, but may have had an effect. Check before you repeat them:"
+
 	noCalls = "The program returned nothing. It has made no call. " +
 		"If its work is in a function, call that and wait for it: return await main()."
 
@@ -57,7 +59,9 @@ func (r *run) notices(o Outcome) []string {
 		lines = append(lines, list(unawaitedHeading, unawaited)...)
 		lines = append(lines, unawaitedAdvice)
 	}
-	return append(lines, list("Errors that the program has not handled:", r.unseen(o))...)
+	unhandled := list("Errors that the program has not handled:", r.unseen(o))
+	shownErrors := bounded(o.Message, maxFailure) + "\n" + strings.Join(unhandled, "\n")
+	return slices.Concat(lines, list(uncertainHeading, r.uncertain(shownErrors)), unhandled)
 }
 
 // list returns a heading with the first items, or nothing if there are none.
@@ -116,13 +120,18 @@ func (r *run) unawaited(o Outcome) (items []string) {
 		numbers[c.name] = append(numbers[c.name], strconv.Itoa(i+1))
 	}
 	for _, name := range names {
-		which := "call " + numbers[name][0]
-		if count := len(numbers[name]); count > 1 {
-			which = fmt.Sprintf("%d calls, numbers %s", count, strings.Join(numbers[name], ", "))
-		}
-		items = append(items, member(name)+": "+bounded(which, maxItem))
+		items = append(items, callsOf(name, numbers[name]))
 	}
 	return items
+}
+
+// callsOf names some calls of a tool by their numbers in the program.
+func callsOf(name string, numbers []string) string {
+	which := "call " + numbers[0]
+	if len(numbers) > 1 {
+		which = fmt.Sprintf("%d calls, numbers %s", len(numbers), strings.Join(numbers, ", "))
+	}
+	return member(name) + ": " + bounded(which, maxItem)
 }
 
 // unseen returns the errors that the program has not seen, or not handled.

@@ -95,23 +95,6 @@ func (r *run) text(o Outcome) string {
 	return strings.Join(parts, "\n")
 }
 
-// effects says what a program that has failed leaves behind.
-func (r *run) effects() string {
-	if r.finished < r.submitted {
-		return "It is not known how many of its calls ran."
-	}
-	ran := 0
-	for _, c := range r.calls {
-		if c.ran {
-			ran++
-		}
-	}
-	if ran == 0 {
-		return "None of its calls ran."
-	}
-	return fmt.Sprintf("%d of its calls ran. The effects stay.", ran)
-}
-
 // shown returns a string as it is, and everything else as JSON.
 func shown(value json.RawMessage) string {
 	var text string

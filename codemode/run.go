@@ -27,6 +27,8 @@ type run struct {
 	inFlight  int // bytes of the arguments of calls without a result
 	overLimit int // calls that were refused for [Limits.Calls]
 
+	mayHaveEffect map[int]bool // by the index of a call in the lane; see [watchedTools]
+
 	// The result of run_code gets these from the calls.
 	notes    []tool.Note
 	files    []tool.Block
@@ -41,6 +43,10 @@ type call struct {
 	failure string // why the call has failed
 	leftOut string // what its value lacks, in the words of the tool
 	late    bool   // its result came after the end of the program
+
+	succeeded   bool // even if its result was too large for the program
+	interrupted bool // it has started, and ended with a code such as TIMED_OUT
+	uncertain   bool // the program gets an error, although the call may have had an effect
 }
 
 var (
@@ -52,7 +58,8 @@ var (
 func (v *view) run(ctx context.Context, p program) (tool.Result, error) {
 	running, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	lane, err := new(tool.Pipeline).Open(running, v.tools, v.lane...)
+	r := &run{ctx: running, limits: v.limits, seen: math.MaxInt, mayHaveEffect: map[int]bool{}}
+	lane, err := new(tool.Pipeline).Open(running, watchedTools{v.tools, r}, v.lane...)
 	if err != nil {
 		return tool.Result{}, err
 	}
@@ -60,7 +67,7 @@ func (v *view) run(ctx context.Context, p program) (tool.Result, error) {
 	defer end()                                        // also if the runtime panics
 	go func() { stop(lane.Wait()) }()                  // if the lane fails, the program would wait for results forever
 
-	r := &run{ctx: running, limits: v.limits, lane: lane, seen: math.MaxInt}
+	r.lane = lane
 	go r.limitTime(stop)
 	b := Bindings{Call: r.call, Seen: r.see}
 	for _, t := range v.tools.List() {
@@ -173,6 +180,9 @@ func (r *run) committed(number, size int, result tool.Result) (value json.RawMes
 		value = nil
 	}
 	c.ran, c.failure, c.late = result.Code.MayHaveRun(), failure, r.ctx.Err() != nil
+	c.succeeded = !result.IsError
+	c.interrupted = c.ran && result.Code != ""
+	c.uncertain = failure != "" && r.mayHaveEffect[c.index]
 	c.leftOut = leftOutOf(value)
 	r.inFlight -= size
 	r.finished++

@@ -28,6 +28,10 @@ type execution struct {
 	token       atomic.Uint64 // see [Result.FencingToken]
 	children    atomic.Int64  // how many calls the body has made
 	firstLane   atomic.Uint64 // the number of the first lane for those calls
+
+	// effectReported outlasts the error of a body that middleware has not waited for, which
+	// goodRuns does not. The runner writes it, and Commit reads it: see effect.go.
+	effectReported atomic.Bool
 }
 
 // noteFailed keeps the answer of [Spec.Failed].
@@ -72,6 +76,7 @@ func (j *job) Run(ctx context.Context) (o exec.Outcome) {
 	defer stop()
 	ctx = context.WithValue(ctx, jobKey{}, j)
 	ctx = starts.With(ctx, j.execution.placeInStarts)
+	ctx = j.watchEffects(ctx)
 	r, err := j.lane.pipeline.handler()(ctx, j.call)
 	return j.outcome(ctx, r, err)
 }
@@ -162,6 +167,7 @@ func (j *job) withEffectWarning(r Result) Result {
 	if !isPlainError || j.execution.goodRuns.Load() == 0 || j.onlyReads() {
 		return r
 	}
+	j.execution.effectReported.Store(true)
 	r = r.withErrorText(j.name)
 	warning := j.name + " was run before this error. " + mayHaveEffect
 	// A Budget keeps both ends of the first block, but can drop all later ones.

@@ -236,13 +236,15 @@ type Handler func(ctx context.Context, c *Invocation) (Result, error)
 // The Handler must derive the context that it passes on from its own. Instead of a result of the tool, it can return one with a
 // [Code], which needs no content.
 //
-// If the Handler returns an error, or an error result without a code, although the body has run and
-// has not failed, the model also reads that the call may have had an effect. That warning is left
+// If the Handler returns an error, or an error result without a code, after the body has started,
+// the model also reads that the call may have had an effect. That warning is left out if every run
+// of the body has itself returned an error or an error result. A command's exit code and the code
+// [ProgramFailed] do not count as such errors, because the effects stay. The warning is also left
 // out for a tool with [Spec.ReadOnly], and for a call that has claims and only reads them. To avoid
 // it after a rollback, return a nil error and a result with your text and the code [Withheld].
 //
-// For a call that a program has made, these texts go to the program, so the model does not read them
-// if the program catches the error. Package codemode counts such a call as run, even after a rollback.
+// For a call that a program has made, these texts go to the program. If it catches an error that has
+// the warning, package codemode tells the model in a notice.
 type Middleware func(next Handler) Handler
 
 // An Event is a stage of a call, for [Pipeline.Observe].

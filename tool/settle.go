@@ -113,6 +113,7 @@ func (j *job) Commit(ctx context.Context) error {
 	if err := j.observe(ctx, Event{Stage: Committed, Result: r}); err != nil {
 		return err
 	}
+	j.tellEffect()
 	j.deliver()
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/effect"
 	"github.com/keywave-go/keywave/tool/internal/starts"
 	"github.com/keywave-go/keywave/tool/mcp/internal/link"
 	"github.com/keywave-go/keywave/tool/mcp/internal/order"
@@ -51,7 +52,8 @@ func (s *server) call(ctx context.Context, t *sdk.Tool, arguments json.RawMessag
 	prefix := s.prefix()
 	sent := starts.Wait(ctx, func(name string) bool { return strings.HasPrefix(name, prefix) })
 	ctx = order.OnSent(ctx, sent)
-	r, err := s.forward(ctx, t, &sdk.CallToolParams{Name: t.Name, Arguments: arguments}, func(p *sdk.ProgressNotificationParams) {
+	params := &sdk.CallToolParams{Name: t.Name, Arguments: arguments}
+	r, err := s.forward(ctx, t, params, func(p *sdk.ProgressNotificationParams) {
 		tool.Report(ctx, progressText(p))
 	})
 	if err != nil {
@@ -59,6 +61,9 @@ func (s *server) call(ctx context.Context, t *sdk.Tool, arguments json.RawMessag
 	}
 	out, err := result(r)
 	if err != nil {
+		if s.mayChange(t, params) {
+			effect.Report(ctx)
+		}
 		return tool.Result{}, err
 	}
 	warning := s.takeWarning(ctx)
@@ -117,21 +122,31 @@ func (s *server) send(ctx context.Context, t *sdk.Tool, params *sdk.CallToolPara
 		c.awaitList(ctx, announced)
 		return json.Marshal(result)
 	}
-	cause := context.Cause(ctx)
+	cause, failure := context.Cause(ctx), failureOf(err)
 	if cause == nil && !isLost(err) {
+		hasRun := failure != nil && failure.Outcome == link.Ran
+		if hasRun && s.mayChange(t, params) {
+			effect.Report(ctx)
+		}
 		return nil, s.explain(err)
 	}
-	arguments, _ := json.Marshal(params.Arguments)
-	if !s.hintedTool(t).Classify(arguments).OnlyReads {
+	if s.mayChange(t, params) {
+		effect.Report(ctx)
 		s.awaitEnd(c, t, answer)
 		if errors.Is(cause, errSilent) {
 			cause = fmt.Errorf("%w: %s", cause, mayHaveRun)
 		}
 	}
-	if failure := failureOf(err); cause == nil && failure != nil {
+	if cause == nil && failure != nil {
 		return nil, fmt.Errorf("%w (%s)", s.lost(), failure.Cause)
 	}
 	return nil, cmp.Or(cause, s.lost())
+}
+
+// mayChange reports whether a call can do more than read.
+func (s *server) mayChange(t *sdk.Tool, params *sdk.CallToolParams) bool {
+	arguments, _ := json.Marshal(params.Arguments)
+	return !s.hintedTool(t).Classify(arguments).OnlyReads
 }
 
 // callTool returns when ctx is done. CallTool does not as long as the server reads nothing.
