@@ -44,7 +44,7 @@ func (a *Async) submit(calls []Call) ([]*asyncJob, error) {
 		j.turn.end() // the one that addMessage has put into the lane's sequence
 		j.turn = answers.add(0)
 		j.turn.end()
-		timing := &asynccall.Call{Conversation: a.id, ResultsRead: a.returned, Outer: a.outer}
+		timing := &asynccall.Call{Conversation: a.id, Message: m.first, ResultsRead: a.returned, Outer: a.outer}
 		jobs[i] = &asyncJob{job: j, async: a, written: calls[i], timing: timing}
 		submitted[i] = jobs[i]
 	}

@@ -32,6 +32,12 @@
 // the model has in mind. So if a tool of your own changes a file, the model must read the file
 // again. After a restart, [Workspace.Restore] brings the remembered versions back.
 //
+// A write or an edit can also name the version that the file must have. Several edits in one message
+// can all name the version that the model has read, as long as nothing but those edits has changed
+// the file since. That does not hold for a write, for a later message, or for nested calls such as
+// those of a program. If a message pauses for an approval, the calls after the pause count as a
+// later message. Their error then advises the model to leave out the version.
+//
 // A file that the tools have never read has no known version, so a write replaces it, whatever it
 // holds. If people or other agents work in the directory, call [Workspace.ProtectUnseen] to protect
 // the files that were created or changed since the session began. With that setting, an edit relies

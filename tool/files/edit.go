@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,7 +31,7 @@ func (w *workspace) edit(ctx context.Context, in *editArgs) (writeValue, error) 
 // movesLines reports whether an edit gives the lines after it other numbers.
 func movesLines(old, new string) bool { return strings.Count(old, "\n") != strings.Count(new, "\n") }
 
-func (in *editArgs) draft(ctx context.Context, w *workspace, p keys.Path) (d draft, err error) {
+func (in *editArgs) draft(ctx context.Context, w *workspace, p keys.Path, by editor) (d draft, err error) {
 	if in.Old == "" || in.Old == in.New {
 		return d, errors.New("there is nothing to change: old must not be empty, and new must differ from it")
 	}
@@ -44,14 +45,33 @@ func (in *editArgs) draft(ctx context.Context, w *workspace, p keys.Path) (d dra
 	if seen == "" || seen == d.known {
 		return d, err
 	}
+	if in.Version != "" {
+		return d, cmp.Or(w.mustBeOwnChange(p, by, in.Version, d.known), err)
+	}
 	// The edit makes its version the known one. Only in a protected file does something else keep
 	// a later write from destroying the changes that the model has not seen.
 	matchesOnce := err == nil && d.replaced == 1
-	if !matchesOnce || in.Version != "" || !w.isProtected(p.Rel) {
+	if !matchesOnce || !w.isProtected(p.Rel) {
 		return d, compare(seen, d.known)
 	}
 	d.unseen = true
 	return d, nil
+}
+
+// mustBeOwnChange returns an error unless earlier edits of the same message are all that has changed
+// a file since the version that an edit names.
+func (w *workspace) mustBeOwnChange(p keys.Path, by editor, named, now string) error {
+	last, onlyEdited := w.edits.between(p.Key, named, now)
+	if onlyEdited && by.follows(last) {
+		return nil
+	}
+	refusal := compare(named, now)
+	remembered := w.known("", p)
+	changedByOthers := remembered != "" && remembered != now
+	if changedByOthers {
+		return refusal
+	}
+	return fmt.Errorf("%w, or leave out version if only your own edit has changed it", refusal)
 }
 
 // A replacement is an edit without its file.

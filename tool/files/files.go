@@ -62,6 +62,7 @@ type workspace struct {
 	allowGit bool
 	seen     sync.Map // from the key of a file to the version that was last read or written here
 	excludes sync.Map // from the top of a repository to the paths of its exclude files
+	edits    ownEdits
 
 	protectedSince atomic.Pointer[time.Time] // see [Workspace.ProtectUnseen]; nil: it is off
 	received       receipts

@@ -29,7 +29,8 @@ type Change struct {
 // and does not count as reading the file.
 //
 // In a [tool.Async], pass the context that Policy or Approve was given. With any other, Preview
-// cannot tell that the model has not got the result of a read yet, although the call itself can.
+// cannot tell that the model has not got the result of a read yet, or which edits belong to one
+// message, although the call itself can.
 func (ws *Workspace) Preview(ctx context.Context, call *tool.Invocation) (*Change, error) {
 	switch call.Call.Name {
 	case "write":
@@ -101,7 +102,7 @@ func (w *workspace) previewDraft(ctx context.Context, call *tool.Invocation, pat
 	if err != nil {
 		return nil, err
 	}
-	d, err := in.draft(ctx, w, p)
+	d, err := in.draft(ctx, w, p, editorOf(ctx, call))
 	if err != nil {
 		return nil, fail(p.Rel, err)
 	}

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/keys"
 )
 
 // Restore notes which version of a file the agent has seen in the result of an earlier call, so
@@ -85,10 +86,22 @@ func (w *workspace) restoreWrite(call tool.Call, result tool.Result) {
 	if call.Name == "write" {
 		w.received.addWritten(p.Key, v.Version, v.Created)
 	} else if err := json.Unmarshal([]byte(call.Arguments), &in); err == nil && !v.Unseen {
-		w.received.edit(p.Key, w.known(in.Version, p), v.Version)
+		w.restoreEdit(p, in.Version, v.Version)
 	}
 	w.received.shift(p.Key, movesLines(in.Old, in.New))
 	w.seen.Store(p.Key, v.Version)
+}
+
+// restoreEdit carries over what the model has seen of a file. The version that the edit has named
+// can be older than the one that it has found: see [ownEdits].
+func (w *workspace) restoreEdit(p keys.Path, named, after string) {
+	before, remembered := w.known(named, p), w.known("", p)
+	_, onlyEdited := w.edits.between(p.Key, named, remembered)
+	if onlyEdited {
+		before = remembered
+	}
+	w.received.edit(p.Key, before, after)
+	w.edits.add(p.Key, editor{}, before, after)
 }
 
 func (w *workspace) restoreMove(call tool.Call, result tool.Result) {

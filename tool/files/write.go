@@ -78,14 +78,14 @@ func (w *workspace) mustApply(ctx context.Context, call *tool.Invocation, p keys
 
 // A drafter is the arguments of write or edit.
 type drafter interface {
-	draft(ctx context.Context, w *workspace, p keys.Path) (draft, error)
+	draft(ctx context.Context, w *workspace, p keys.Path, by editor) (draft, error)
 }
 
 func (w *workspace) write(ctx context.Context, in *writeArgs) (writeValue, error) {
 	return w.apply(ctx, in.at, in)
 }
 
-func (in *writeArgs) draft(ctx context.Context, w *workspace, p keys.Path) (draft, error) {
+func (in *writeArgs) draft(ctx context.Context, w *workspace, p keys.Path, _ editor) (draft, error) {
 	d := draft{known: w.known(in.Version, p)}
 	if err := mustFit(int64(len(in.Content)), maxFile); err != nil {
 		return d, err
@@ -146,7 +146,8 @@ func (w *workspace) apply(ctx context.Context, at place, in drafter) (v writeVal
 	if err != nil {
 		return v, err
 	}
-	d, err := in.draft(ctx, w, p)
+	by := editorOf(ctx, tool.InvocationOf(ctx))
+	d, err := in.draft(ctx, w, p, by)
 	wasProtected := w.isProtected(p.Rel)
 	if err == nil {
 		v, err = w.replace(ctx, p, d)
@@ -155,6 +156,9 @@ func (w *workspace) apply(ctx context.Context, at place, in drafter) (v writeVal
 		return v, fail(p.Rel, err)
 	}
 	w.seen.Store(p.Key, v.Version)
+	if d.isEdit() {
+		w.edits.add(p.Key, by, d.known, v.Version)
+	}
 	switch {
 	case !d.isEdit():
 		w.received.addWritten(p.Key, v.Version, !wasProtected)

@@ -11,6 +11,7 @@ import (
 // Async of its own.
 type Call struct {
 	Conversation uint64 // unique in the process
+	Message      int    // the index of the first call in its message
 	ResultsRead  int    // how many results the model had read when it made the call
 	Outer        *Call  // the call whose body has opened its Async, or nil
 
