@@ -23,7 +23,7 @@ type findings struct {
 	matches        []match
 	files, skipped int
 	notes          []string
-	ignored        ignoredPaths // by the walk, so only in the findings of all files
+	unsearched     unsearched // by the walk, so only in the findings of all files
 }
 
 func (f *findings) full() bool { return len(f.matches) > maxMatches }
@@ -78,7 +78,8 @@ func (w *workspace) searchFiles(ctx context.Context, in *grepArgs, p *search.Pat
 	for range min(runtime.GOMAXPROCS(0), maxWorkers) {
 		workers.Go(func() { (&worker{pattern: p, beyondASCII: beyondASCII}).run(ctx, d.work) })
 	}
-	err := in.selection.walk(ctx, in.at, walker{w, in.Ignored, d.visit, d.unread, d.all.ignored.add})
+	left := &d.all.unsearched
+	err := in.selection.walk(ctx, in.at, walker{w, in.Ignored, d.visit, d.unread, left.ignored.add, left.links.add})
 	d.deal()
 	if err != nil && !errors.Is(err, errEnough) {
 		return findings{}, err

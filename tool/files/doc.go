@@ -12,6 +12,9 @@
 //	remove          path [recursive]
 //	make_directory  path
 //
+// A path that ends with a slash names a directory. A call that would make, change, move or remove a
+// file or a link under such a path fails, and its error suggests another path.
+//
 // # Calls that overlap
 //
 // The calls of a message give the same results, and leave the same files, as if they ran one by
@@ -88,7 +91,8 @@
 // # Searches
 //
 // The tools grep and glob return results in the order of a walk that sorts each directory by name.
-// Hidden files are searched too.
+// Hidden files are searched too. Links that the walk finds are not followed, so an empty result counts
+// them and names the first three.
 //
 // In a glob pattern, the directories before the first wildcard are treated like any other path, so
 // they can be absolute, be ignored by git, or be links. Below those directories, no link is

@@ -70,13 +70,14 @@ func (w *workspace) glob(ctx context.Context, in *globArgs) (v globValue, err er
 		v.Paths = append(v.Paths, n.rel)
 		return nil
 	}
-	var ignored ignoredPaths
-	err = in.selection.walk(ctx, in.at, walker{w, in.Ignored, add, func(string, error) { v.Skipped++ }, ignored.add})
+	unread := func(string, error) { v.Skipped++ }
+	var left unsearched
+	err = in.selection.walk(ctx, in.at, walker{w, in.Ignored, add, unread, left.ignored.add, left.links.add})
 	if v.More = errors.Is(err, errEnough); v.More || err == nil {
 		v.Notes, err = in.selection.doubts(len(v.Paths) == 0)
 	}
 	if len(v.Paths) == 0 {
-		v.Notes = append(ignored.notes(), v.Notes...)
+		v.Notes = append(left.notes(), v.Notes...)
 	}
 	return v, err
 }

@@ -82,7 +82,7 @@ func (w *workspace) grep(ctx context.Context, in *grepArgs) (v grepValue, err er
 	}
 	v.LeftOut = v.leftOut()
 	if len(v.Matches) == 0 {
-		v.Notes = append(v.Notes, all.ignored.notes()...)
+		v.Notes = append(v.Notes, all.unsearched.notes()...)
 	}
 	noFile := all.files == 0 && in.Glob != ""
 	if noFile {

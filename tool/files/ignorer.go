@@ -2,7 +2,6 @@ package files
 
 import (
 	"context"
-	"fmt"
 	"io/fs"
 	"os"
 	"path"
@@ -133,32 +132,4 @@ func readRules(file string, stat func(string) (fs.FileInfo, error)) string {
 func relative(from, to string) string {
 	rel, _ := filepath.Rel(from, to)
 	return filepath.ToSlash(rel)
-}
-
-// ignoredPaths counts what a search has skipped, to explain an empty result.
-type ignoredPaths struct {
-	total int
-	first []string
-}
-
-func (p *ignoredPaths) add(n node) {
-	p.total++
-	if n.mode.IsDir() {
-		n.rel += "/"
-	}
-	if len(p.first) < maxNotes {
-		p.first = append(p.first, printable(n.rel))
-	}
-}
-
-func (p *ignoredPaths) notes() []string {
-	if p.total == 0 {
-		return nil
-	}
-	names := strings.Join(p.first, ", ")
-	if p.total > len(p.first) {
-		names += ", …"
-	}
-	return []string{fmt.Sprintf("skipped %s that git ignores (%s): set ignored to search there too",
-		count(p.total, "path"), names)}
 }

@@ -102,6 +102,9 @@ func (w *workspace) previewDraft(ctx context.Context, call *tool.Invocation, pat
 	if err != nil {
 		return nil, err
 	}
+	if err := w.mustNameFile(path, p.Rel); err != nil {
+		return nil, err
+	}
 	d, err := in.draft(ctx, w, p, editorOf(ctx, call))
 	if err != nil {
 		return nil, fail(p.Rel, err)
@@ -123,6 +126,9 @@ func (w *workspace) previewDraft(ctx context.Context, call *tool.Invocation, pat
 func (w *workspace) previewRemove(ctx context.Context, call *tool.Invocation, in *removeArgs) (*Change, error) {
 	p, err := w.root.NoFollow(in.Path)
 	if err != nil {
+		return nil, err
+	}
+	if err := w.mustFitSpelling(in.Path, p.Rel); err != nil {
 		return nil, err
 	}
 	info, err := w.removable(ctx, call, p, in.Recursive)

@@ -140,6 +140,7 @@ func (s selection) walk(ctx context.Context, at place, w walker) error {
 	if s.pattern != "" {
 		w.visit = s.filter(p.Rel, w.visit)
 		w.ignored = s.filterIgnored(p.Rel, w.ignored)
+		w.link = s.filterLinks(p.Rel, w.link)
 	}
 	if err := w.run(ctx, p.Rel); err != nil {
 		return fail(p.Rel, err)
@@ -178,6 +179,15 @@ func (s selection) filterIgnored(base string, ignored func(node)) func(node) {
 		if selected || n.mode.IsDir() && err != fs.SkipDir {
 			ignored(n)
 		}
+	}
+}
+
+// filterLinks passes on the links that can lead to something selected. Each is taken for a
+// directory: the search has not claimed its target, so the result must not depend on that.
+func (s selection) filterLinks(base string, link func(node)) func(node) {
+	return func(n node) {
+		probe := s.filterIgnored(base, func(node) { link(n) })
+		probe(node{rel: n.rel, mode: fs.ModeDir})
 	}
 }
 

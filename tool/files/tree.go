@@ -77,7 +77,10 @@ func (w *workspace) movable(ctx context.Context, from, to place) (fs.FileInfo, e
 	if err != nil {
 		return nil, fail(from.Rel, err)
 	}
-	return info, nil
+	if info.IsDir() {
+		return info, nil
+	}
+	return info, cmp.Or(w.mustFitSpelling(from.given, from.Rel), w.mustNameMovedFile(from, to))
 }
 
 // mustHaveRoom returns an error if a move of the file with the info must not replace what is at its
@@ -168,6 +171,9 @@ func (w *workspace) removable(ctx context.Context, call *tool.Invocation, p keys
 func (w *workspace) remove(ctx context.Context, in *removeArgs) (v treeValue, err error) {
 	p, err := in.at.Path, in.at.err
 	if err != nil {
+		return v, err
+	}
+	if err := w.mustFitSpelling(in.Path, p.Rel); err != nil {
 		return v, err
 	}
 	call := tool.InvocationOf(ctx)

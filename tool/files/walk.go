@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/keywave-go/keywave/tool/internal/git"
+	"github.com/keywave-go/keywave/tool/internal/links"
 )
 
 // A node is a file, a directory or a link that a walk has found.
@@ -25,11 +26,13 @@ type walker struct {
 	visit   func(node) error // [fs.SkipDir] leaves out what is below
 	unread  func(rel string, err error)
 	ignored func(node) // is called for what a rule leaves out
+	link    func(node) // is called for each other link, before its visit
 }
 
 // walk visits all that can be read at and below a path, including what is ignored.
 func (w *workspace) walk(ctx context.Context, rel string, visit func(rel string, mode fs.FileMode) error) error {
-	return walker{w, true, func(n node) error { return visit(n.rel, n.mode) }, func(string, error) {}, nil}.run(ctx, rel)
+	visitNode := func(n node) error { return visit(n.rel, n.mode) }
+	return walker{w, true, visitNode, func(string, error) {}, nil, func(node) {}}.run(ctx, rel)
 }
 
 func (w walker) run(ctx context.Context, rel string) error {
@@ -95,6 +98,9 @@ func (w walker) enter(ctx context.Context, n node, ignore ignorer) error {
 			w.ignored(child)
 			continue
 		}
+		if w.isLink(child) {
+			w.link(child)
+		}
 		err := ctx.Err()
 		if err == nil {
 			err = w.visit(child)
@@ -107,4 +113,13 @@ func (w walker) enter(ctx context.Context, n node, ignore ignorer) error {
 		}
 	}
 	return nil
+}
+
+// isLink asks the system only about an irregular file, which is how Windows lists a junction.
+func (w walker) isLink(n node) bool {
+	if n.mode&fs.ModeIrregular == 0 {
+		return n.mode&fs.ModeSymlink != 0
+	}
+	isJunction, _ := links.Is(w.root.Root, n.rel) // an error only leaves it out of a note
+	return isJunction
 }

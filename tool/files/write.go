@@ -146,6 +146,9 @@ func (w *workspace) apply(ctx context.Context, at place, in drafter) (v writeVal
 	if err != nil {
 		return v, err
 	}
+	if err := w.mustNameFile(at.given, p.Rel); err != nil {
+		return v, err
+	}
 	by := editorOf(ctx, tool.InvocationOf(ctx))
 	d, err := in.draft(ctx, w, p, by)
 	wasProtected := w.isProtected(p.Rel)
