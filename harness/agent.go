@@ -148,7 +148,8 @@ func New(ctx context.Context, log *session.Log, config Config) (*Agent, error) {
 // Once a turn has begun, its message stays in the conversation even after a cancel, so the model may
 // act on it in the next turn. After a shutdown, that is what you want. But if a person has stopped
 // the turn, call [Agent.Note] before the next Ask, with a text such as "The user has stopped the
-// task above. Do not continue it, unless the next message resumes or amends it."
+// task above. Do not continue it, unless the next message resumes or amends it." A model can
+// ignore the note alone, so also follow "After a stop" in tool/HOSTS.md.
 //
 // If the turn pauses for a late approval, the error wraps [tool.ErrPending]. An Ask before the
 // [Agent.Answer] cancels the paused turn; [Agent.Note] does not.

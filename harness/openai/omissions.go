@@ -6,6 +6,7 @@ import (
 
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/internal/omit"
+	"github.com/keywave-go/keywave/harness/internal/stopnote"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -57,7 +58,8 @@ func (m *model) newPrompt(r harness.Request, refused []string) *prompt {
 		if i < firstWithReasoning {
 			message.Native = nil
 		}
-		if message.Role == session.RoleAssistant {
+		// The answer to a stop does not show that the server has accepted the images before it.
+		if message.Role == session.RoleAssistant && !stopnote.IsAnswer(*message) {
 			p.olderImages = append(p.olderImages, p.newImages...)
 			p.newImages = nil
 			continue

@@ -8,8 +8,8 @@
 //
 // Each loop adds to a history that belongs to its caller. Keep that history even if the loop returns an
 // error: it shows the work that was done, and the provider accepts it with the user's next message.
-// If the user has stopped the task, say so at the start of that message, or the model may still
-// finish it: see "After a stop" in tool/HOSTS.md.
+// If the user has stopped the task, put a note and an answer before that message, or the model may
+// still finish it: see "After a stop" in tool/HOSTS.md.
 // The exported functions ask a single question, and discard the history.
 //
 // The loops handle the following:

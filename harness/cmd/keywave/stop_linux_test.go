@@ -22,7 +22,8 @@ func TestTheModelLearnsOfAStopOnlyWithANewTask(t *testing.T) {
 	assert.NotContains(t, m.Next().Body, stopnote.Text)
 
 	p.Types("\x03").Sees("Interrupted.", agenttest.Prompt).Types("List it.\r")
-	m.Next(`Remove it.\n` + stopnote.Text + `\nList it.`).Say("Listed.")
+	const answer = `","role":"user"},{"content":"I have stopped that task.","role":"assistant"},{"content":"`
+	m.Next(`Remove it.\n` + stopnote.Text + answer + `List it.`).Say("Listed.")
 	p.Sees("Listed.", agenttest.Prompt).Types("Thanks.\r")
 	assert.Equal(t, 1, strings.Count(m.Next("Thanks.").Body, stopnote.Text))
 }
@@ -45,5 +46,6 @@ func TestALaterCommandTellsOfAStopButNotOfAShutdown(t *testing.T) {
 
 		assert.Contains(t, outputOf(t, agentIn(t, dir, m.URL, "--continue")), "(done): List it.")
 		assert.NotContains(t, outputOf(t, inDir(t, dir, "log")), stopnote.Text)
+		assert.NotContains(t, outputOf(t, inDir(t, dir, "log", "--json")), "I have stopped")
 	}
 }

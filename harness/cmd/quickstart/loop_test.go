@@ -128,9 +128,11 @@ func TestTheNoteOfAStopFollowsTheResultsOfTheStoppedTask(t *testing.T) {
 	}))}
 	chat.add(map[string]string{"role": "user", "content": "Pay."})
 	require.ErrorIs(t, converse(ctx, chat, tools), context.Canceled)
-	chat.add(map[string]string{"role": "user", "content": note + " List."})
+	chat.add(map[string]string{"role": "user", "content": note})
+	chat.add(map[string]string{"role": "assistant", "content": "I have stopped that task."})
+	chat.add(map[string]string{"role": "user", "content": "List."})
 	require.NoError(t, converse(t.Context(), chat, tools))
-	assert.Regexp(t, "Pay.*paid.*has stopped.*List", string(request))
+	assert.Regexp(t, "Pay.*paid.*has stopped.*I have stopped.*List", string(request))
 }
 
 func TestTheLoopGoesOnAfterAPauseAndAFailedCall(t *testing.T) {

@@ -102,10 +102,14 @@ func (s *service) withAgent(ctx context.Context, id string, act action) (out rep
 		if err != nil {
 			return err
 		}
-		if err := noteStop(agent, log); err != nil {
+		if err := noteStop(agent, log); err != nil { // in case a crash has followed the stop
 			return err
 		}
 		out.Text, err = act(ctx, agent)
+		// This must precede the release of the log, or a job's report could begin the next turn first.
+		if err := noteStop(agent, log); err != nil {
+			return err
+		}
 		log.View(func(v *session.View) { out.Questions = v.Questions() })
 		if errors.Is(err, tool.ErrPending) { // the turn is paused, and the reply has its questions
 			return nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/session"
+	"github.com/keywave-go/keywave/tool"
 )
 
 // errStopped is stored in the log by its text, where noteStop looks for it.
@@ -31,7 +32,7 @@ const stoppedNote = "[The user has stopped the request above. " +
 // noteStop tells the model if the user has stopped the last turn. It goes by the log, so a second
 // click adds no second note, and a click after the end of the turn adds none at all.
 func noteStop(agent *harness.Agent, log *session.Log) error {
-	isNote := func(m *session.UserMessage) bool { return m.Content[0].Text == stoppedNote }
+	isNote := func(m *session.UserMessage) bool { return len(m.Content) > 0 && m.Content[0].Text == stoppedNote }
 	var wasStopped, isNoted bool
 	log.View(func(v *session.View) {
 		wasStopped = len(v.Turns) > 0 && v.Turns[len(v.Turns)-1].Text == errStopped.Error()
@@ -41,6 +42,30 @@ func noteStop(agent *harness.Agent, log *session.Log) error {
 		return nil
 	}
 	return agent.Note(stoppedNote)
+}
+
+// answeringStops lets a model read an answer of its own after each note. The log joins the stopped
+// request, the note and the next request into one message, and a model may act on all of it.
+func answeringStops(model harness.Model) harness.Model {
+	answer := session.Message{Role: session.RoleAssistant, Content: tool.Text("I have stopped that task.").Content}
+	isNote := func(b tool.Block) bool { return b.Text == stoppedNote }
+	return func(ctx context.Context, r harness.Request) (session.Message, error) {
+		var messages []session.Message
+		for _, m := range r.Messages {
+			for m.Role == session.RoleUser {
+				note := slices.IndexFunc(m.Content, isNote)
+				if note < 0 || note == len(m.Content)-1 { // no request may end with the answer
+					break
+				}
+				stopped := session.Message{Role: m.Role, Content: m.Content[:note+1]}
+				messages = append(messages, stopped, answer)
+				m.Content = m.Content[note+1:]
+			}
+			messages = append(messages, m)
+		}
+		r.Messages = messages
+		return model(ctx, r)
+	}
 }
 
 // requests are those that work on a session, or wait for its log. The zero value is ready to use.

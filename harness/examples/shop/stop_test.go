@@ -180,3 +180,54 @@ func TestTheModelDropsAStoppedRequest(t *testing.T) {
 		})
 	}
 }
+
+func TestAJobsReportFollowsTheNoteOfASingleClick(t *testing.T) {
+	printLabel, err := tool.New(tool.Spec[byID, string]{Name: "print", External: true})
+	require.NoError(t, err)
+	tools, err := tool.NewSet(printLabel)
+	require.NoError(t, err)
+	for _, isPaused := range []bool{true, false} {
+		dir := t.TempDir()
+		synctest.Test(t, func(t *testing.T) {
+			var read []session.Message
+			model := answeringStops(func(ctx context.Context, r harness.Request) (session.Message, error) {
+				read = r.Messages
+				return slowModel(ctx, r)
+			})
+			config := harness.Config{Model: model, Tools: tools, Pipeline: &tool.Pipeline{Approve: answerLater}}
+			s := &service{config: config, lead: sessionsIn(dir)}
+			var first sync.WaitGroup
+			first.Go(func() { post(s.routes(), "/north/chat", "message=print 1") })
+			if isPaused {
+				first.Wait()
+				require.Equal(t, http.StatusOK, post(s.routes(), "/north/chat/stop", ""))
+			} else {
+				time.Sleep(time.Second)
+				s.requests.cancel("north.chat") // the report gets the log before the second step of stop
+				first.Wait()
+			}
+			err := s.lead(t.Context(), "north.chat", func(ctx context.Context, log *session.Log) error {
+				agent, err := harness.New(ctx, log, config)
+				require.NoError(t, err)
+				require.NoError(t, agent.Note("Built."))
+				_, err = agent.Continue(ctx)
+				return err
+			})
+			require.NoError(t, err)
+			last := read[len(read)-3:]
+			assert.Equal(t, 1, strings.Count(last[0].Text(), stoppedNote))
+			assert.Equal(t, "I have stopped that task.", last[1].Text())
+			assert.Equal(t, "Built.", last[2].Text())
+		})
+	}
+}
+
+func TestNoRequestEndsWithTheAnswerToAStop(t *testing.T) {
+	messages := []session.Message{{Role: session.RoleUser, Content: tool.Text(stoppedNote).Content}}
+	model := answeringStops(func(ctx context.Context, r harness.Request) (session.Message, error) {
+		assert.Equal(t, messages, r.Messages)
+		return standInModel(ctx, r)
+	})
+	_, err := model(t.Context(), harness.Request{Messages: messages})
+	assert.NoError(t, err)
+}

@@ -18,6 +18,7 @@ import (
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/internal/command"
 	"github.com/keywave-go/keywave/harness/internal/screen"
+	"github.com/keywave-go/keywave/harness/internal/stopnote"
 	"github.com/keywave-go/keywave/harness/openai"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
@@ -177,12 +178,16 @@ func (h *Host) start(ctx context.Context) error {
 			return err
 		}
 	}
-	h.config.Model, err = openai.New(openai.Config{
+	model, err := openai.New(openai.Config{
 		Model: f.Model, BaseURL: f.BaseURL, APIKey: h.key,
 		System: strings.TrimSpace(system + "\n\n" + h.client.Instructions()),
 		API:    openai.API(f.API), Patch: f.Request, Silence: f.Silence, Notices: notes{h.Screen},
 	})
-	return err
+	if err != nil {
+		return err
+	}
+	h.config.Model = stopnote.Answered(model)
+	return nil
 }
 
 func (h *Host) printsLines() bool { return h.setup.Lines && !h.Screen.Live() && !h.flags.JSON }
