@@ -114,6 +114,7 @@ func pauseAfter(err error, attempt int) (pause time.Duration, again bool) {
 type serverError struct {
 	status     int
 	body       []byte
+	nested     []byte // the error within the body, if that is an event around it
 	retryAfter string // the header
 	final      bool   // a code of the Responses API names a rule of the provider
 }
@@ -125,10 +126,10 @@ var (
 
 	rateLimit    = regexp.MustCompile(`(?i)rate.?limit|too.many.requests`)
 	invalid      = regexp.MustCompile(`\binvalid_|content_filter|policy_violation`)
-	noCredit     = regexp.MustCompile(`(?i)insufficient.(quota|balance|credit)`)
+	noCredit     = regexp.MustCompile(`(?i)insufficient.(quota|balance|credit)|credit_balance_exhausted|spend_limit_exceeded`)
 	refusedCall  = regexp.MustCompile(`tool_use_failed`)
 	badSchema    = regexp.MustCompile(`(?i)invalid schema|invalid_function_parameters`)
-	unknownModel = regexp.MustCompile(`model_not_found`)
+	unknownModel = regexp.MustCompile(`model_not_found|Invalid model name`)
 	wrongAPI     = regexp.MustCompile(`(?i)(use|only supported (in|by)) (the )?(/?v1/responses|responses API)|` +
 		`chatCompletion operation does not work with the specified model`)
 	notFound  = regexp.MustCompile(`(?i)not.?found|not exist|(invalid|unknown) .*url|cannot post|404|^\s*$`)
@@ -138,7 +139,7 @@ var (
 
 // errorInAnswer returns an error that came after the status 200, with the status that it stands for.
 func errorInAnswer(body []byte) *serverError {
-	s := &serverError{status: http.StatusInternalServerError, body: body}
+	s := &serverError{status: http.StatusInternalServerError, body: body, nested: nestedError(body)}
 	switch found := statusMember.FindSubmatch(body); {
 	case found != nil:
 		s.status, _ = strconv.Atoi(string(found[1]))
@@ -148,6 +149,13 @@ func errorInAnswer(body []byte) *serverError {
 		s.status = http.StatusBadRequest
 	}
 	return s
+}
+
+// nestedError returns the member "error" of an event, or nil.
+func nestedError(event []byte) []byte {
+	var e struct{ Error json.RawMessage }
+	_ = json.Unmarshal(event, &e) // an error can also be plain text
+	return e.Error
 }
 
 // serverTrouble matches the codes of the Responses API that do not blame the request.
@@ -216,8 +224,13 @@ func (s *serverError) explain() (text string, kind error) {
 }
 
 // member returns the first text with a name, at any depth. Servers nest their errors in many ways.
-func (s *serverError) member(name string) (text string) {
-	for _, found := range textMember.FindAllSubmatch(s.body, -1) {
+// An event has a type of its own, which must not hide that of the error in it.
+func (s *serverError) member(name string) string {
+	return cmp.Or(firstText(s.nested, name), firstText(s.body, name))
+}
+
+func firstText(body []byte, name string) (text string) {
+	for _, found := range textMember.FindAllSubmatch(body, -1) {
 		if string(found[1]) == name && json.Unmarshal(found[2], &text) == nil && text != "" {
 			break
 		}

@@ -127,3 +127,39 @@ func TestASessionGoesOnWhereEachMessageNeedsReasoning(t *testing.T) {
 	require.Len(t, s.sent, 4, "the form is remembered")
 	assert.Contains(t, s.sent[3], `"reasoning_content":""`)
 }
+
+func TestANestedErrorIsReadLikeAPlainOne(t *testing.T) {
+	for failure, want := range map[string]struct {
+		text     string
+		requests int
+	}{
+		`"type":"insufficient_quota"`:                       {"no credit", 1},
+		`"code":"credit_balance_exhausted"`:                 {"no credit", 1},
+		`"code":"project_spend_limit_exceeded"`:             {"no credit", 1},
+		`"type":"rate_limit_error","code":"slow_down"`:      {"no more requests", 8},
+		`"type":"invalid_request_error"`:                    {"has refused", 1},
+		`"type":"server_error","code":"new"`:                {"has failed", 4},
+		`"type":"request_too_large"`:                        {"too long", 1},
+		`"message":"Invalid model name passed in model=m."`: {"does not know the model", 1},
+	} {
+		for _, before := range []string{"", `data: {"type":"response.created"}` + "\n\n"} {
+			plain := `{` + failure + `,"message":"No."}`
+			for _, data := range []string{plain, `{"type":"error","error":` + plain + `}`} {
+				synctest.Test(t, func(t *testing.T) {
+					s := newScript(t, Config{}, whole(200, before+"event: error\ndata: "+data))
+					_, err := s.model(t.Context(), s.Request)
+					assert.ErrorContains(t, err, want.text, data)
+					assert.Len(t, s.sent, want.requests, data)
+					assert.Equal(t, want.text == "has refused", errors.Is(err, toolong.ErrUnexplained), data)
+				})
+			}
+		}
+	}
+}
+
+func TestWhatStandsBesideANestedErrorStillCounts(t *testing.T) {
+	const event = "event: error\n" + `data: {"type":"error","status":401,"message":"Who?","error":{"type":"odd"}}`
+	s := newScript(t, Config{}, whole(200, event))
+	_, err := s.model(t.Context(), s.Request)
+	assert.ErrorContains(t, err, "does not accept the key (401): Who?")
+}
