@@ -29,6 +29,8 @@ type delta struct {
 	ReasoningDetails []object        `json:"reasoning_details"`
 	Extra            json.RawMessage `json:"extra_content"`
 	Signature        json.RawMessage `json:"thought_signature"`
+	ThinkingBlocks   json.RawMessage `json:"thinking_blocks"`
+	ReasoningItems   json.RawMessage `json:"reasoning_items"`
 }
 
 func (d delta) said() string { return string(d.Content.Text + d.Content.Refusal + d.Refusal) }
@@ -114,6 +116,7 @@ func (a *answer) addChoice(c choice) {
 			a.addPiece(a.call(p), p)
 		}
 		a.addThoughts(*c.Delta)
+		a.addSigned(*c.Delta)
 		a.addOtherCalls(*c.Delta)
 	}
 	if c.Message != nil {
@@ -170,6 +173,7 @@ func (a *answer) addWhole() {
 	if (a.content == nil || a.content.Len() == 0) && a.reasoning.Len()+a.thinking.Len()+len(a.details) == 0 {
 		a.addThoughts(a.whole)
 	}
+	a.addWholeSigned(a.whole)
 	a.whole = delta{}
 }
 

@@ -27,6 +27,9 @@ func withoutEchoes(calls []*call) []*call {
 			if e.original.extra == nil { // a signature can come with the copy alone
 				e.original.extra = e.copy.extra
 			}
+			if e.original.fields == nil {
+				e.original.fields = e.copy.fields
+			}
 		}
 	}
 	return slices.DeleteFunc(calls, func(c *call) bool { return isEcho[c] })

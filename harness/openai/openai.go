@@ -42,6 +42,15 @@
 // For Claude, use the module harness/kwanthropic/v2. Anthropic's own compatible endpoint is meant only
 // for trying its models, and does not cache the conversation.
 //
+// # LiteLLM
+//
+// Over chat completions, LiteLLM gets back the signed reasoning that it has sent: thinking_blocks,
+// reasoning_items, and the provider_specific_fields of calls. Some providers behind it refuse these,
+// for example after a change of model. The request is then sent without them: at once if the error
+// names them, and otherwise after all other tries. If that helps, later requests of this model leave
+// them out too. But an error that looks like an outage and does not name them is not remembered, so
+// a provider that refuses them in that way costs each step its retries.
+//
 // # Failures
 //
 // If the server fails or stays silent, or the connection breaks, a request is sent up to four
@@ -95,6 +104,7 @@ import (
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/internal/deadline"
 	"github.com/keywave-go/keywave/harness/internal/omit"
+	"github.com/keywave-go/keywave/harness/internal/toolong"
 	"github.com/keywave-go/keywave/harness/session"
 )
 
@@ -181,10 +191,40 @@ func (m *model) describe(err error) string {
 
 // generate implements [harness.Model].
 func (m *model) generate(ctx context.Context, r harness.Request) (session.Message, error) {
-	w := workarounds(m.learned.Load())
+	known := workarounds(m.learned.Load())
+	var tried tries
+	message, err := m.try(ctx, r, known, &tried)
+	refusal := tried.givenUpAt
+	isSuspect := namesSigned(refusal) || mayRefuseSigned(refusal)
+	if !isSuspect || !m.hasSigned(m.newPrompt(r, nil).Request, known) {
+		return message, err
+	}
+
+	// This starts afresh, because what has not helped can do harm: simple ids lose Gemini's signatures.
+	m.notify(refusal, "without signed reasoning")
+	message, lastErr := m.try(ctx, r, known|noSigned, &tried)
+	mayBeOutage := kindOf(refusal) == ErrUnavailable && !namesSigned(refusal)
+	switch {
+	case lastErr == nil && !mayBeOutage:
+		m.learned.Or(uint32(noSigned))
+	case mayBeOutage && errors.Is(lastErr, toolong.ErrUnexplained):
+		return message, err // the server may only miss its reasoning, which is no cause for a cut
+	}
+	return message, lastErr
+}
+
+// tries is what has become of the requests for one answer.
+type tries struct {
+	pauses      int
+	lastFailure error // as the caller gets it
+	givenUpAt   error // as [model.ask] has returned it; nil: no request was given up
+}
+
+// try sends a request, and repeats or changes it until it is answered or nothing more can help.
+func (m *model) try(ctx context.Context, r harness.Request, w workarounds, tried *tries) (session.Message, error) {
 	var refused omit.Parts
-	var lastFailure error
-	for attempt := 1; ; {
+	for {
+		attempt := tried.pauses + 1
 		p := m.newPrompt(r, refused.Files)
 		body, err := m.request(p.Request, w)
 		if err != nil {
@@ -193,17 +233,21 @@ func (m *model) generate(ctx context.Context, r harness.Request) (session.Messag
 		a := answer{stream: r.Stream, leftOut: m.omissionsFor(p, w)}
 		err = m.ask(ctx, body, &a)
 		if ctx.Err() != nil {
-			return session.Message{}, deadline.Cause(ctx, lastFailure)
+			return session.Message{}, deadline.Cause(ctx, tried.lastFailure)
 		}
 		if err == nil || a.addRefusedCall(err) {
 			m.learned.Or(uint32(w & simpleIDs)) // only now it is known that they help
 			return m.message(&a)
 		}
-		lastFailure = m.fail(err, kindOf(err))
+		tried.lastFailure = m.fail(err, kindOf(err))
 		pause, again := pauseAfter(err, attempt)
 		if a.text.Len() > 0 || !again && len(a.calls) > 0 {
 			a.reason, a.endCode = m.describe(err), codeOf(err)
 			return m.message(&a) // it counts as cut off
+		}
+		if namesSigned(err) && m.hasSigned(p.Request, w) { // generate has the remedy
+			tried.givenUpAt = err
+			return session.Message{}, tried.lastFailure
 		}
 		if next := m.workAround(err, p.Request, w, body, attempt); next != w {
 			w = next
@@ -219,14 +263,15 @@ func (m *model) generate(ctx context.Context, r harness.Request) (session.Messag
 			continue
 		}
 		if !again {
-			return session.Message{}, lastFailure
+			tried.givenUpAt = err
+			return session.Message{}, tried.lastFailure
 		}
 		m.notify(err, fmt.Sprint("in ", pause.Round(time.Second)))
 		select {
 		case <-time.After(pause):
-			attempt++
+			tried.pauses++
 		case <-ctx.Done():
-			return session.Message{}, deadline.Cause(ctx, lastFailure)
+			return session.Message{}, deadline.Cause(ctx, tried.lastFailure)
 		}
 	}
 }

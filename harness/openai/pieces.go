@@ -17,11 +17,12 @@ type piece struct {
 		Name      string
 		Arguments text
 	}
-	Extra json.RawMessage `json:"extra_content"`
+	Extra  json.RawMessage `json:"extra_content"`
+	Fields json.RawMessage `json:"provider_specific_fields"`
 }
 
 func (p piece) size() int {
-	return len(p.ID) + len(p.Function.Name) + len(p.Function.Arguments) + len(p.Extra)
+	return len(p.ID) + len(p.Function.Name) + len(p.Function.Arguments) + len(p.Extra) + len(p.Fields)
 }
 
 // A call collects the pieces of one tool call.
@@ -29,7 +30,7 @@ type call struct {
 	index          int
 	id, kind, name string
 	arguments      strings.Builder
-	extra          json.RawMessage
+	extra, fields  json.RawMessage
 	cutOff         bool
 
 	pieces       int  // how many have come under its label
@@ -71,6 +72,10 @@ func (a *answer) addPiece(c *call, p piece) {
 	c.arguments.WriteString(string(p.Function.Arguments))
 	if present(p.Extra) {
 		c.extra = p.Extra
+	}
+	hasFields := present(p.Fields) && string(p.Fields) != "{}"
+	if hasFields {
+		c.fields = p.Fields
 	}
 	if c.pieces == 0 {
 		c.inFirstPiece = c.arguments.Len()
@@ -157,6 +162,9 @@ func joinFragments(fragments []*call) (calls []*call) {
 		c.joined = true
 		if f.extra != nil {
 			c.extra = f.extra
+		}
+		if f.fields != nil {
+			c.fields = f.fields
 		}
 	}
 	return calls

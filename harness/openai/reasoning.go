@@ -23,6 +23,8 @@ type native struct {
 	Members   object            `json:"members,omitempty"`           // Gemini, for the message
 	Items     []object          `json:"items,omitempty"`             // Responses
 
+	signedReasoning // LiteLLM
+
 	LeftOut omissions `json:"leftOut,omitzero"` // is not sent
 }
 
@@ -34,6 +36,12 @@ func (n native) restore(message object) {
 	}
 	if len(n.Details) > 0 {
 		message["reasoning_details"] = n.Details
+	}
+	if len(n.ThinkingBlocks) > 0 {
+		message["thinking_blocks"] = n.ThinkingBlocks
+	}
+	if len(n.ReasoningItems) > 0 {
+		message["reasoning_items"] = n.ReasoningItems
 	}
 	if n.Reasoning != "" {
 		message["reasoning"] = n.Reasoning
@@ -55,6 +63,7 @@ type thoughts struct {
 	signature string // of the thinking
 	details   []*detail
 	members   object
+	signed    signedThoughts
 }
 
 func (a *answer) addThoughts(d delta) {
@@ -135,6 +144,12 @@ func (a *answer) native(server string) json.RawMessage {
 	if slices.ContainsFunc(a.calls, func(c *call) bool { return c.extra != nil }) {
 		for _, c := range a.calls {
 			n.Extra = append(n.Extra, c.extra)
+		}
+	}
+	n.signedReasoning = a.signed.signedReasoning
+	if slices.ContainsFunc(a.calls, func(c *call) bool { return c.fields != nil }) {
+		for _, c := range a.calls {
+			n.CallFields = append(n.CallFields, c.fields)
 		}
 	}
 	if reflect.ValueOf(n).IsZero() {

@@ -140,6 +140,9 @@ func (m *model) assistant(message session.Message, w workarounds) []object {
 	if m.API == Responses {
 		return inputItems(message, n.Items)
 	}
+	if w.has(noSigned) {
+		n.signedReasoning = signedReasoning{}
+	}
 	out := object{"role": "assistant"}
 	if text := message.Text(); text != "" || len(message.Calls) == 0 {
 		out["content"] = text
@@ -153,6 +156,9 @@ func (m *model) assistant(message session.Message, w workarounds) []object {
 		call := object{"id": c.ID, "type": "function", "function": object{"name": c.Name, "arguments": c.Arguments}}
 		if i < len(n.Extra) && string(n.Extra[i]) != "null" {
 			call["extra_content"] = n.Extra[i]
+		}
+		if i < len(n.CallFields) && present(n.CallFields[i]) {
+			call["provider_specific_fields"] = n.CallFields[i]
 		}
 		calls = append(calls, call)
 	}

@@ -26,6 +26,7 @@ const (
 	flatSchemas
 	simpleIDs
 	emptyReasoning
+	noSigned // see [signedReasoning]
 )
 
 func (w workarounds) has(one workarounds) bool { return w&one != 0 }
@@ -44,10 +45,12 @@ var refusals = []struct {
 	{noStaleReasoning, false, "without earlier reasoning", regexp.MustCompile(
 		`(?i)encrypted.content|'rs_|'reasoning' item|` +
 			`(signature|data). in .(redacted_)?thinking|bound to a different conversation`)},
-	{noReasoning, true, "without earlier reasoning", regexp.MustCompile(
-		`(?i)(reasoning|reasoning_content|thought_signature)\b.{0,40}(unsupported|not (permitted|allowed))|` +
-			`(extra_forbidden|extra inputs|unknown name).{0,100}(reasoning|reasoning_content|thought_signature)\b`)},
+	{noReasoning, true, "without earlier reasoning", refusesReasoning},
 }
+
+var refusesReasoning = regexp.MustCompile(
+	`(?i)(reasoning|reasoning_content|thought_signature)\b.{0,40}(unsupported|not (permitted|allowed))|` +
+		`(extra_forbidden|extra inputs|unknown name).{0,100}(reasoning|reasoning_content|thought_signature)\b`)
 
 // unreadableCall matches the errors of llama.cpp, Ollama and Groq for a call of the model that they
 // cannot parse. These quote the call, which can mention images or reasoning for any reason.
