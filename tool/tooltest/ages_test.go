@@ -39,11 +39,12 @@ func comparer(t *testing.T, world World[*keys.Root], show func(time.Time) string
 func TestFilesMayGrowOlderDuringAComparison(t *testing.T) {
 	seconds := func(m time.Time) int { return int(time.Since(m).Seconds()) }
 	for name, show := range map[string]func(time.Time) string{
-		"seconds":   func(m time.Time) string { return fmt.Sprint(seconds(m)) },
-		"rounded":   func(m time.Time) string { return time.Since(m).Round(time.Second).String() },
-		"minutes":   func(m time.Time) string { return fmt.Sprint(seconds(m) / 60) },
-		"new words": func(m time.Time) string { return strings.TrimSuffix(fmt.Sprint("1h ", seconds(m)%60), " 0") },
-		"with date": func(m time.Time) string { return fmt.Sprint(m, seconds(m)) },
+		"seconds":    func(m time.Time) string { return fmt.Sprint(seconds(m)) },
+		"rounded":    func(m time.Time) string { return time.Since(m).Round(time.Second).String() },
+		"Unix times": func(m time.Time) string { return fmt.Sprint(time.Now().Unix() - m.Unix()) },
+		"minutes":    func(m time.Time) string { return fmt.Sprint(seconds(m) / 60) },
+		"new words":  func(m time.Time) string { return strings.TrimSuffix(fmt.Sprint("1h ", seconds(m)%60), " 0") },
+		"with date":  func(m time.Time) string { return fmt.Sprint(m, seconds(m)) },
 		"a listing": func(m time.Time) string {
 			first := seconds(m)
 			time.Sleep(60 * time.Millisecond)
@@ -59,12 +60,23 @@ func TestFilesMayGrowOlderDuringAComparison(t *testing.T) {
 				})
 				for early := time.Duration(0); early < time.Second; early += 50 * time.Millisecond {
 					nextMinute := time.Now().Add(2 * time.Minute).Truncate(time.Minute)
-					time.Sleep(time.Until(nextMinute) - early)
+					time.Sleep(time.Until(nextMinute) + 250*time.Millisecond - early)
 					assert.Empty(t, compare())
 				}
 			})
 		})
 	}
+}
+
+func TestNoAgeChangesDuringAShortCheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(900 * time.Millisecond)
+		compare := comparer(t, Directory(project), func(m time.Time) string {
+			time.Sleep(70 * time.Millisecond)
+			return strings.TrimSuffix(fmt.Sprintf("%v, 1h %ds", m, int(time.Since(m).Seconds())%60), " 0s")
+		})
+		assert.Empty(t, compare())
+	})
 }
 
 func TestTheClockHidesNoOtherDifference(t *testing.T) {
