@@ -20,7 +20,7 @@ jobs:
           go-version: 1.26.x
           check-latest: true
       - run: make test
-      - uses: goreleaser/goreleaser-action@v6
+      - uses: goreleaser/goreleaser-action@v7
         with:
           version: v2.11.2
           args: release --clean
