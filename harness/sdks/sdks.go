@@ -25,6 +25,7 @@
 //
 // They leave the following to you:
 //
+//   - An answer that was cut off, and some refusals, come without an error: see the next section.
 //   - Nothing limits the number of requests, or shortens a conversation that has grown too long.
 //   - The loops for Anthropic and for OpenAI's Responses API keep empty or repeated call IDs. Those
 //     providers send none, but a server that imitates them might.
@@ -39,6 +40,23 @@
 // anthropic_runner.go is for the tool runner in Anthropic's SDK, and says what that leaves to you.
 //
 // This package is a module of its own, because the SDKs take minutes to compile.
+//
+// # Answers that are cut off or refused
+//
+// If an answer reaches the limit of tokens, every loop ends as it does after a whole one. If a model
+// of OpenAI refuses, the answer is empty, because a refusal does not count as text. To tell these
+// cases from a whole answer, read the following fields in your copy, when a response has no calls:
+//
+//   - Anthropic: message.StopReason is "max_tokens" or "model_context_window_exceeded".
+//   - OpenAI's Responses API: response.Status is "incomplete", and response.IncompleteDetails.Reason
+//     says why. A refusal is in response.Output[i].Content[j].Refusal.
+//   - Chat completions: completion.Choices[0].FinishReason is "length". A refusal is in
+//     message.Refusal.
+//   - Google: response.Candidates[0].FinishReason is "MAX_TOKENS".
+//
+// The same holds with streams and async tools. If a content filter or Anthropic's "refusal" ends an
+// answer without calls, the loops return an error. The tool runner does not, so also look for
+// "refusal" in the StopReason of its message. The loops without keywave check none of this.
 //
 // # Version 2 of Anthropic's SDK
 //
