@@ -32,9 +32,9 @@
 // which also has "timedOut" or "killedBackground" if they are true. "leftOut" says what is missing
 // in both cases, and also if a signal kills the command's last program or the output exceeds 32 KiB.
 // codemode shows that text to the model even if a program ignores it. An exit code alone gets no
-// such text. So a crash can go unnoticed within a pipeline, a list or another program, as in
-// "./test | tail", "./test; echo done" and "make test". The same holds if bash's message about the
-// crash is discarded, or is not in English.
+// such text. So a crash can go unnoticed within a pipeline, a list, a substitution or another
+// program, as in "./test | tail", "./test; echo done", "x=$(./test)" and "make test". The same holds
+// if bash's message about the crash is discarded, or is not in English.
 //
 // If a command is cancelled, the error contains its output so far. If a command or its background
 // jobs were killed, the call counts as failed for [tool.Pipeline.SkipDependents].

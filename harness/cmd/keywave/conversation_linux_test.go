@@ -55,7 +55,9 @@ func TestCommandsWithATaskOrALogEndOnATerminal(t *testing.T) {
 	assert.Equal(t, 2, p.Types("\x03").Sees("to go on, run the command again with --log").ExitCode())
 
 	p = agenttest.Start(t, agentIn(t, t.TempDir(), m.URL, "--log", log))
-	p.Sees("The session has worked in "+dir, "[n]o: ").Types("y\r")
+	withoutLinks, err := filepath.EvalSymlinks(dir)
+	require.NoError(t, err)
+	p.Sees("The session has worked in "+withoutLinks, "[n]o: ").Types("y\r")
 	m.Next("Work.").Say("Done.")
 	assert.Zero(t, p.Sees("Done.").ExitCode())
 }

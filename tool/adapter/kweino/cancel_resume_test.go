@@ -48,7 +48,9 @@ type resumingHost func(t *testing.T, model *script, streaming bool, newEdit func
 func cancelAndResumeAgent(t *testing.T, model *script, streaming bool, newEdit func(func()) tool.BaseTool) {
 	ctx := t.Context()
 	cancellable, cancel := adk.WithCancel()
-	conf, handler := guarded(newEdit(func() { cancel(adk.WithAgentCancelMode(adk.CancelAfterToolCalls)) }))
+	conf, handler := guarded(newEdit(func() {
+		cancel(adk.WithAgentCancelMode(adk.CancelAfterToolCalls))
+	}))
 	agent := newAgent(t, "editor", model, conf)
 	runner := adk.NewRunner(ctx, adk.RunnerConfig{Agent: agent, CheckPointStore: store{}, EnableStreaming: streaming})
 	_, err := interruptsOf(runner.Query(ctx, "go", adk.WithCallbacks(handler), adk.WithCheckPointID("run"), cancellable))

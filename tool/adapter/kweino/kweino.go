@@ -44,7 +44,10 @@
 // [compose.WithGraphInterrupt], and set no timeout. Both let the calls finish first. After
 // adk.CancelImmediate or a timeout, a resume can repeat calls that had finished. With streaming, it
 // can do so even where eino without the guard would not. It can also tell the model that a queued
-// call was not run, instead of running it.
+// call was not run, instead of running it. A plain cancel() means adk.CancelImmediate, so call the
+// function from adk.WithCancel like this:
+//
+//	cancel(adk.WithAgentCancelMode(adk.CancelAfterToolCalls))
 //
 // After a panic of a tool, the calls that have not started never start. The same holds after
 // adk.CancelImmediate, from the moment at which it cuts the stream of a call in their message, or
