@@ -1,8 +1,11 @@
 package harness
 
 import (
+	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -177,7 +180,7 @@ func sizeOf(r Request) (s size) {
 		s.other += len(t.Parameters)
 	}
 	for _, m := range r.Messages {
-		s.other += len(m.Native) + frameBytes*(1+len(m.Calls))
+		s.other += nativeBytes(m.Native) + frameBytes*(1+len(m.Calls))
 		s.add(m.Content)
 		for _, c := range m.Calls {
 			s.text += len(c.Name) + len(c.Arguments)
@@ -188,6 +191,25 @@ func sizeOf(r Request) (s size) {
 	}
 	return s
 }
+
+// nativeBytes estimates a provider's own form of a message. It leaves out what package openai keeps
+// for LiteLLM, which is signatures and a second copy of the reasoning. Counting those would cut a
+// conversation that fills half of the window.
+func nativeBytes(native json.RawMessage) int {
+	isStored := func(name string) bool { return bytes.Contains(native, []byte(name)) }
+	if !slices.ContainsFunc(signedMembers, isStored) { // saves decoding all other reasoning
+		return len(native)
+	}
+	var members map[string]json.RawMessage
+	_ = json.Unmarshal(native, &members) // any other shape counts in full
+	total := len(native)
+	for _, name := range signedMembers {
+		total -= len(members[name])
+	}
+	return total
+}
+
+var signedMembers = []string{"thinking_blocks", "reasoning_items", "provider_specific_fields"}
 
 func (s *size) add(content []tool.Block) {
 	for _, b := range content {

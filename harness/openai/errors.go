@@ -124,9 +124,10 @@ var (
 	textMember   = regexp.MustCompile(`"(\w+)"\s*:\s*("(?:[^"\\]|\\.)*")`)
 	tryAgainIn   = regexp.MustCompile(`(?:again|retry) in ((?:[\d.]+(?:ms|[hms]))+)`)
 
-	rateLimit    = regexp.MustCompile(`(?i)rate.?limit|too.many.requests`)
-	invalid      = regexp.MustCompile(`\binvalid_|content_filter|policy_violation`)
-	noCredit     = regexp.MustCompile(`(?i)insufficient.(quota|balance|credit)|credit_balance_exhausted|spend_limit_exceeded`)
+	rateLimit = regexp.MustCompile(`(?i)rate.?limit|too.many.requests`)
+	invalid   = regexp.MustCompile(`\binvalid_|content_filter|policy_violation`)
+	noCredit  = regexp.MustCompile(`(?i)insufficient.(quota|balance|credit)|` +
+		`credit_balance_exhausted|(spend|organization_usage)_limit_exceeded`)
 	refusedCall  = regexp.MustCompile(`tool_use_failed`)
 	badSchema    = regexp.MustCompile(`(?i)invalid schema|invalid_function_parameters`)
 	unknownModel = regexp.MustCompile(`model_not_found|Invalid model name`)

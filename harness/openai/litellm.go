@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
-	"regexp"
 	"strings"
 
 	"github.com/keywave-go/keywave/harness"
@@ -85,16 +84,17 @@ func (a *answer) addThinkingBlock(block object) {
 	a.signed.ThinkingBlocks = append(a.signed.ThinkingBlocks, block)
 }
 
-var signedMember = regexp.MustCompile(`thinking_blocks|reasoning_items|provider_specific_fields`)
-
-// namesSigned reports whether an error points at the signed reasoning. Only its message is searched
-// for the members, because LiteLLM's errors have provider_specific_fields of their own.
+// namesSigned reports whether an error points at the signed reasoning.
 func namesSigned(err error) bool {
 	s, ok := errors.AsType[*serverError](err)
 	if !ok || s.says(unreadableCall) {
 		return false
 	}
-	return s.says(signedMember) || refusesReasoning.Match(s.body)
+	body := string(s.body)
+	namesList := strings.Contains(body, "thinking_blocks") || strings.Contains(body, "reasoning_items")
+	// The body of LiteLLM's own errors can have this member too.
+	namesFields := strings.Contains(s.cause(), "provider_specific_fields")
+	return namesList || namesFields || refusesReasoning.MatchString(body)
 }
 
 // mayRefuseSigned reports whether the signed reasoning can be the cause of an error. Providers
@@ -102,7 +102,7 @@ func namesSigned(err error) bool {
 func mayRefuseSigned(err error) bool {
 	s, ok := errors.AsType[*serverError](err)
 	if !ok {
-		return false
+		return errors.Is(err, errEnded) // a proxy can turn an error into an empty stream
 	}
 	switch s.status {
 	case http.StatusUnauthorized, http.StatusPaymentRequired, http.StatusTooManyRequests:
@@ -116,4 +116,13 @@ func (m *model) hasSigned(r harness.Request, w workarounds) bool {
 	with, _ := m.request(r, w)
 	without, _ := m.request(r, w|noSigned)
 	return !bytes.Equal(with, without)
+}
+
+// noteSignedRefused is called when a request has succeeded without its signed reasoning. An outage
+// that has just ended looks the same, and must not cost all later requests their reasoning.
+func (m *model) noteSignedRefused(refusal error) {
+	isRepeated := m.doubtsSigned.Swap(true)
+	if isRepeated || namesSigned(refusal) || isUnexplained(refusal) {
+		m.learned.Or(uint32(noSigned))
+	}
 }

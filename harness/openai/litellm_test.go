@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -27,6 +28,8 @@ const (
 	allSigned   = `"reasoning_content":"ab","thinking_blocks":[` + signedBlock + `],` + signedItems +
 		`,"tool_calls":[` + signedCall + `,{"index":1,"id":"b","function":{"name":"f","arguments":"{}"}}]`
 )
+
+var signedMember = regexp.MustCompile(`thinking_blocks|reasoning_items|provider_specific_fields`)
 
 func deltaEvent(members string) string   { return `{"choices":[{"delta":{` + members + `}}]}` }
 func messageEvent(members string) string { return `{"choices":[{"message":{` + members + `}}]}` }
@@ -101,17 +104,20 @@ func TestTheFieldsOfACallCanComeWithAnyPiece(t *testing.T) {
 
 func TestAProviderCanRefuseSignedReasoningInAnyWords(t *testing.T) {
 	for _, c := range []struct {
-		status       int
-		words        string
-		first, later int // requests for a step
+		status        int
+		words         string
+		first, second int // requests for a step
 	}{
 		{400, "messages.1.thinking_blocks: Extra inputs are not permitted", 2, 1},
 		{400, "thinking_blocks: input is too long", 2, 1},
 		{500, "KeyError: 'reasoning_items'", 2, 1},
 		{400, "thought_signature is not allowed", 2, 1},
 		{400, "No.", 3, 1},
-		{403, "No.", 2, 1},
-		{400, "Invalid schema", 2, 1},
+		{403, "No.", 2, 2},
+		{400, "Invalid schema", 2, 2},
+		{400, "no provider_specific_fields", 2, 1},
+		{422, `{"loc":["reasoning_items"],"msg":"No.","input":{"encrypted_content":""}}`, 2, 1},
+		{200, "data: [DONE]", 5, 5},
 		{422, "want text or image_url", 6, 1},
 		{500, "No.", 6, 6},
 		{502, "No.", 5, 5},
@@ -127,7 +133,7 @@ func TestAProviderCanRefuseSignedReasoningInAnyWords(t *testing.T) {
 			})
 			s.Messages = []session.Message{{Role: session.RoleUser, Content: imagesOf("a")}}
 			s.step()
-			for _, requests := range []int{c.first, c.later} {
+			for _, requests := range []int{c.first, c.second, 1} {
 				s.sent = nil
 				s.step()
 				assert.Equal(t, requests, len(s.sent), c)
@@ -157,6 +163,7 @@ func TestOtherFailuresCostNoSignedReasoning(t *testing.T) {
 		"a quoted call": {times(1, whole(500, "error parsing tool call: thinking_blocks"), good), ""},
 		"outage":        {times(5, whole(503, "No.")), "has failed"},
 		"outage ends":   {times(4, whole(503, "No."), good), ""},
+		"two causes":    {times(1, whole(500, "thinking_blocks"), refusal, refusal), "refused"},
 		"it is needed":  {times(4, whole(503, "No."), refusal, refusal), "has failed"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -172,6 +179,29 @@ func TestOtherFailuresCostNoSignedReasoning(t *testing.T) {
 			require.Equal(t, len(c.answers)+2, len(s.sent), name)
 			assert.Contains(t, s.sent[len(s.sent)-1], signedBlock, name)
 		})
+	}
+}
+
+func TestErrorsThatPassDoNotAddUp(t *testing.T) {
+	good, forbidden := events(deltaEvent(allSigned), stop), whole(403, "No.")
+	s := newScript(t, Config{API: Chat}, good, forbidden, good, good, forbidden, good)
+	for range 5 {
+		s.step()
+	}
+	assertAllSigned(t, s.sent[6])
+}
+
+func TestSignedReasoningDoesNotFillTheWindow(t *testing.T) {
+	for member, isCut := range map[string]bool{`"S"`: false, `"G"`: false, `"rs_1"`: false, `"ab"`: true} {
+		long := strings.Replace(allSigned, member, `"`+strings.Repeat("x", 20_000)+`"`, 1)
+		s := newScript(t, Config{API: Chat}, events(deltaEvent(long), stop), events(saysHi, stop))
+		agent, err := harness.New(t.Context(), session.OpenMemory(), harness.Config{Model: s.model, Window: 2000})
+		require.NoError(t, err)
+		for range 2 {
+			_, err = agent.Ask(t.Context(), "Work.")
+			require.NoError(t, err)
+		}
+		assert.Equal(t, isCut, strings.Contains(s.sent[2], "left out"), member)
 	}
 }
 

@@ -48,8 +48,10 @@
 // reasoning_items, and the provider_specific_fields of calls. Some providers behind it refuse these,
 // for example after a change of model. The request is then sent without them: at once if the error
 // names them, and otherwise after all other tries. If that helps, later requests of this model leave
-// them out too. But an error that looks like an outage and does not name them is not remembered, so
-// a provider that refuses them in that way costs each step its retries.
+// them out too. After an error that may pass by itself, such as the status 403 or 500, it must help
+// twice in a row. There is no such try after a broken connection, or after an error about the key,
+// the credit, the model's name, the rate or the length that does not name them. An error that says
+// that reasoning cannot be verified is treated as described below.
 //
 // # Failures
 //
@@ -69,7 +71,7 @@
 //   - A short message of the assistant is put between results and a message of the user.
 //   - Reasoning that the server does not take back is left out.
 //   - Alternatives at the top of a schema move to its description.
-//   - As a last try, the ids of calls are sent as nine letters or digits, as Mistral's models
+//   - If none of these helps, the ids of calls are sent as nine letters or digits, as Mistral's models
 //     demand. The log keeps the original ids.
 //
 // If the server refuses an image, those that came since the model's last answer are replaced by a
@@ -144,6 +146,8 @@ type model struct {
 	url     *url.URL
 	patch   object
 	learned atomic.Uint32 // the workarounds that every request needs
+
+	doubtsSigned atomic.Bool // the last answer came only to a request without signed reasoning
 }
 
 // New returns a model for an agent.
@@ -194,6 +198,10 @@ func (m *model) generate(ctx context.Context, r harness.Request) (session.Messag
 	known := workarounds(m.learned.Load())
 	var tried tries
 	message, err := m.try(ctx, r, known, &tried)
+	if err == nil {
+		m.doubtsSigned.Store(false)
+		return message, nil
+	}
 	refusal := tried.givenUpAt
 	isSuspect := namesSigned(refusal) || mayRefuseSigned(refusal)
 	if !isSuspect || !m.hasSigned(m.newPrompt(r, nil).Request, known) {
@@ -203,10 +211,10 @@ func (m *model) generate(ctx context.Context, r harness.Request) (session.Messag
 	// This starts afresh, because what has not helped can do harm: simple ids lose Gemini's signatures.
 	m.notify(refusal, "without signed reasoning")
 	message, lastErr := m.try(ctx, r, known|noSigned, &tried)
-	mayBeOutage := kindOf(refusal) == ErrUnavailable && !namesSigned(refusal)
+	mayBeOutage := errors.Is(err, ErrUnavailable) && !namesSigned(refusal)
 	switch {
-	case lastErr == nil && !mayBeOutage:
-		m.learned.Or(uint32(noSigned))
+	case lastErr == nil:
+		m.noteSignedRefused(refusal)
 	case mayBeOutage && errors.Is(lastErr, toolong.ErrUnexplained):
 		return message, err // the server may only miss its reasoning, which is no cause for a cut
 	}

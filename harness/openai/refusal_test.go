@@ -136,6 +136,7 @@ func TestANestedErrorIsReadLikeAPlainOne(t *testing.T) {
 		`"type":"insufficient_quota"`:                       {"no credit", 1},
 		`"code":"credit_balance_exhausted"`:                 {"no credit", 1},
 		`"code":"project_spend_limit_exceeded"`:             {"no credit", 1},
+		`"code":"organization_usage_limit_exceeded"`:        {"no credit", 1},
 		`"type":"rate_limit_error","code":"slow_down"`:      {"no more requests", 8},
 		`"type":"invalid_request_error"`:                    {"has refused", 1},
 		`"type":"server_error","code":"new"`:                {"has failed", 4},

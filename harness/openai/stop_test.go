@@ -102,3 +102,8 @@ func TestABadImageOfAStoppedTaskCostsNoOlderOne(t *testing.T) {
 	assert.Equal(t, "abc:1", s.outcome())
 	assert.Regexp(t, "sealed-2.*sealed-3.*"+stopAnswer+".*sealed-4.*"+stopAnswer, s.accepted)
 }
+
+func TestAServersOwnAnswerIsNotTakenForTheAddedOne(t *testing.T) {
+	s := newScript(t, Config{API: Chat}, events(strings.Replace(saysHi, "Hi", stopAnswer, 1), stop))
+	assert.False(t, stopnote.IsAnswer(s.step()))
+}
