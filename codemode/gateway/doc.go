@@ -36,8 +36,9 @@
 //
 // The gateway uses 2026-07-28 with a server only if the server refuses the initialize request, or
 // if it has no sessions and declares listChanged for its tools. With all other servers, it uses an
-// older revision. A stateless server in Python lacks that declaration, so it gets no roots, and the
-// tools that it adds later are not offered. On version 2 of Python's SDK, both work through the relay.
+// older revision. A stateless server in Python lacks that declaration, so the tools that it adds
+// later are not offered. On version 2 of Python's SDK, it gets no roots either. With that version,
+// both work through the relay if the client uses 2026-07-28.
 //
 // # Roots and revision 2026-07-28
 //

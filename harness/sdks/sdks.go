@@ -43,9 +43,9 @@
 //
 // # Answers that are cut off or refused
 //
-// If an answer reaches the limit of tokens, every loop ends as it does after a whole one. If a model
-// of OpenAI refuses, the answer is empty, because a refusal does not count as text. To tell these
-// cases from a whole answer, read the following fields in your copy, when a response has no calls:
+// If an answer without calls reaches the limit of tokens, every loop treats it like a whole one. If a
+// model of OpenAI refuses, the answer is empty, because a refusal does not count as text. To tell
+// these cases from a whole answer, read the following fields in your copy:
 //
 //   - Anthropic: message.StopReason is "max_tokens" or "model_context_window_exceeded".
 //   - OpenAI's Responses API: response.Status is "incomplete", and response.IncompleteDetails.Reason

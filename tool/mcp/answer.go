@@ -16,7 +16,6 @@ import (
 // An answer is the response to a call as the server has sent it. The SDK drops the members that it
 // does not know, and the whole response if the call was cancelled.
 type answer struct {
-	call     context.Context // is done before the server hears of a cancel
 	awaited  context.Context // is done when it has come, or is no longer wanted
 	end      context.CancelFunc
 	response atomic.Pointer[jsonrpc.Response]
@@ -26,7 +25,7 @@ type answerKey struct{}
 
 // expectAnswer returns the context for a call, by which the transport finds its answer.
 func expectAnswer(ctx context.Context) (context.Context, *answer) {
-	a := &answer{call: ctx}
+	a := new(answer)
 	a.awaited, a.end = context.WithCancel(context.Background())
 	return context.WithValue(ctx, answerKey{}, a), a
 }
@@ -39,8 +38,8 @@ func answerOf(ctx context.Context) *answer {
 
 // offer keeps a response if it ends the call.
 func (a *answer) offer(r *jsonrpc.Response) {
-	isCancelled := a.call.Err() != nil
-	if isCancelled && r.Error != nil && link.OnlyConfirmsCancel(r.Error.Error()) {
+	// Without a cancel, the SDK returns this error itself, and nobody waits for the answer.
+	if r.Error != nil && link.OnlyConfirmsCancel(r.Error.Error()) {
 		return // the next change must not overlap the rest of this one
 	}
 	if !link.NeedsInput(r.Result) && !isLost(r.Error) {

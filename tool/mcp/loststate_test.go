@@ -1,6 +1,7 @@
 package mcp_test
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -90,5 +91,37 @@ func TestARestartIsToldWithTheFirstUsableResult(t *testing.T) {
 			assert.Regexp(t, want, call(`"result":`+result))
 			assert.Equal(t, result, call(`"result":`+result))
 		}
+	})
+}
+
+func TestACancelledCallLeavesTheWarningForTheNext(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := new(script)
+		s.list = func() any {
+			time.Sleep(2 * time.Second)
+			return []any{definition("get"), definition("exit")}
+		}
+		s.call = func(c *scripted, id, params json.RawMessage) {
+			if bytes.Contains(params, []byte(`"exit"`)) {
+				c.Close()
+				return
+			}
+			// The result waits for the new list, which leaves time for a cancel.
+			c.send(`{"jsonrpc":"2.0","method":"notifications/tools/list_changed"}`)
+			c.answer(id, "got")
+		}
+		tools, client, err := start(t, mcp.Server{Name: "s", Transport: s.transport})
+		require.NoError(t, err)
+		run(t, tools, "s__get")
+		run(t, tools, "s__exit")
+		time.Sleep(time.Minute)
+
+		cancelled, cancel := context.WithCancel(t.Context())
+		time.AfterFunc(time.Second, cancel)
+		_, err = client.Call(cancelled, sdk.CallToolParams{Name: "s__get"}, nil)
+		require.NoError(t, err)
+		result, err := client.Call(t.Context(), sdk.CallToolParams{Name: "s__get"}, nil)
+		require.NoError(t, err)
+		assert.Contains(t, string(result), newSession)
 	})
 }

@@ -70,12 +70,14 @@ func TestFilesMayGrowOlderDuringAComparison(t *testing.T) {
 
 func TestNoAgeChangesDuringAShortCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		time.Sleep(900 * time.Millisecond)
+		time.Sleep(780 * time.Millisecond)
 		compare := comparer(t, Directory(project), func(m time.Time) string {
 			time.Sleep(70 * time.Millisecond)
 			return strings.TrimSuffix(fmt.Sprintf("%v, 1h %ds", m, int(time.Since(m).Seconds())%60), " 0s")
 		})
-		assert.Empty(t, compare())
+		for range 4 {
+			assert.Empty(t, compare())
+		}
 	})
 }
 
