@@ -24,7 +24,7 @@
 // # The result for the model
 //
 // The model reads what the program logs and returns. If the program fails, the result has the code PROGRAM_FAILED and says why, and
-// how many of the calls have succeeded. The files and notes of the calls, such as images, become part of the result.
+// how many of the calls have run. The files and notes of the calls, such as images, become part of the result.
 // If the program also logs or returns such a file in base64, a short note stands in its place. If
 // the files make the returned value too long, a note replaces the whole value.
 //

@@ -22,39 +22,54 @@ func (w watchedTools) NoteEffect(index int) {
 	w.run.mayHaveEffect[index] = true
 }
 
-// effects says what a program that has failed leaves behind. A call with a tool's own error does
-// not count as run, because that error can say that nothing was done.
+// An ending is what a result shows of the work of its call.
+type ending int
+
+const (
+	notRun    ending = iota
+	ownError         // of the tool, which can say that nothing was done
+	disrupted        // it has run, and then a timeout, middleware or the like has caused an error
+	succeeded        // even if its result is too large for the program
+)
+
+func endingOf(result tool.Result, mayHaveEffect bool) ending {
+	switch {
+	case !result.IsError:
+		return succeeded
+	case !result.Code.MayHaveRun():
+		return notRun
+	case result.Code != "" || mayHaveEffect:
+		return disrupted
+	}
+	return ownError
+}
+
+// effects says what a program that has failed leaves behind.
 func (r *run) effects() string {
 	if r.finished < r.submitted {
 		return "It is not known how many of its calls ran."
 	}
-	var succeeded, interrupted, failed int
+	count := map[ending]int{}
 	for _, c := range r.calls {
-		switch {
-		case c.succeeded:
-			succeeded++
-		case c.interrupted:
-			interrupted++
-		case c.ran:
-			failed++
-		}
+		count[c.ending]++
 	}
-	ran := succeeded + interrupted
+	ran := count[succeeded] + count[disrupted]
 	var text string
 	switch {
-	case ran == 0 && failed == 0:
+	case ran == 0 && count[ownError] == 0:
 		return "None of its calls ran."
 	case ran == 0:
 		return "None of its calls succeeded."
-	case succeeded == 0:
-		text = fmt.Sprintf("%d of its calls ran, but did not succeed.", ran)
-	case interrupted > 0:
-		text = fmt.Sprintf("%d of its calls ran. Only %d succeeded, and those effects stay.", ran, succeeded)
+	case count[succeeded] == 0:
+		text = fmt.Sprintf("%d of its calls ran, and then ended with an error.", ran)
+	case count[disrupted] > 0:
+		const format = "%d of its calls ran. Of these, %d ended with an error. The effects of the rest stay."
+		text = fmt.Sprintf(format, ran, count[disrupted])
 	default:
 		text = fmt.Sprintf("%d of its calls ran. The effects stay.", ran)
 	}
-	if failed > 0 {
-		text += fmt.Sprintf(" %d more failed.", failed)
+	if count[ownError] > 0 {
+		text += fmt.Sprintf(" %d more failed.", count[ownError])
 	}
 	return text
 }
@@ -82,7 +97,7 @@ func (r *run) uncertain(shown string) (items []string) {
 	}
 	for _, e := range inOrder {
 		if strings.Count(shown, e.text) < occurrences[e.text] {
-			oneLine := strings.Join(strings.Fields(e.text), " ")
+			oneLine := strings.ReplaceAll(e.text, "\n", "; ")
 			items = append(items, callsOf(e.name, numbers[e])+": "+bounded(oneLine, maxItem))
 		}
 	}

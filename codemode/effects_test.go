@@ -102,10 +102,11 @@ func TestOnlyTheEffectsOfSuccessesAreSaidToStay(t *testing.T) {
 	for mishaps, want := range map[string]string{
 		"denied":       "None of its calls ran.",
 		"own":          "None of its calls succeeded.",
-		"rollback":     "1 of its calls ran, but did not succeed.",
+		"rollback":     "1 of its calls ran, and then ended with an error.",
+		"middleware":   "1 of its calls ran, and then ended with an error.",
 		"large":        "1 of its calls ran. The effects stay.",
 		"none own":     "1 of its calls ran. The effects stay. 1 more failed.",
-		"none timeout": "2 of its calls ran. Only 1 succeeded, and those effects stay.",
+		"none timeout": "2 of its calls ran. Of these, 1 ended with an error. The effects of the rest stay.",
 	} {
 		r := runWithMishaps(t, `for (const path of "`+mishaps+`".split(" ")) await tools.pay({path})`)
 		assert.Contains(t, strings.Split(r.Text(), "\n"), want)

@@ -44,9 +44,8 @@ type call struct {
 	leftOut string // what its value lacks, in the words of the tool
 	late    bool   // its result came after the end of the program
 
-	succeeded   bool // even if its result was too large for the program
-	interrupted bool // it has started, and ended with a code such as TIMED_OUT
-	uncertain   bool // the program gets an error, although the call may have had an effect
+	ending    ending
+	uncertain bool // the program gets an error, although the call may have had an effect
 }
 
 var (
@@ -180,8 +179,7 @@ func (r *run) committed(number, size int, result tool.Result) (value json.RawMes
 		value = nil
 	}
 	c.ran, c.failure, c.late = result.Code.MayHaveRun(), failure, r.ctx.Err() != nil
-	c.succeeded = !result.IsError
-	c.interrupted = c.ran && result.Code != ""
+	c.ending = endingOf(result, r.mayHaveEffect[c.index])
 	c.uncertain = failure != "" && r.mayHaveEffect[c.index]
 	c.leftOut = leftOutOf(value)
 	r.inFlight -= size
