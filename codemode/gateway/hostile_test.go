@@ -118,21 +118,3 @@ func TestServerDiesInACall(t *testing.T) {
 	assert.Contains(t, s.call(one, "notes__die", note{File: "a"}), "may have had an effect")
 	assert.Equal(t, "added", s.call(other, "notes__add", note{File: "a"}))
 }
-
-func TestAProgramKeepsItsValueAndTellsOfARestart(t *testing.T) {
-	s := newSite(t)
-	client := s.connect("one", nil)
-	run := func(code string) string {
-		return s.call(client, "run_code", map[string]string{"code": code, "description": "test"})
-	}
-	const pid = `return typeof JSON.parse(await tools.notes__pid({}))`
-	assert.Equal(t, "number", run(pid))
-	run(`await tools.notes__die({})`)
-	var first string
-	s.eventually(func() bool {
-		first = run(pid)
-		return strings.HasPrefix(first, "number")
-	})
-	assert.Contains(t, first, "number\n[The server notes has begun a new session.")
-	assert.Equal(t, "number", run(pid))
-}

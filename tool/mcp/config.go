@@ -58,7 +58,8 @@ type Server struct {
 
 	// CancelWait is how long a change keeps its claims when its outcome is unknown: after a cancel,
 	// the Timeout or a lost connection. The call returns earlier if the server answers or its process
-	// ends. With zero it returns at once, and the next call can overlap the rest of it.
+	// ends, but not if Python's SDK only confirms the cancel. With zero it returns at once, and the
+	// next call can overlap the rest of it.
 	CancelWait time.Duration
 
 	// Scope says who shares the state of the server. With a Scope, calls also claim a key below

@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
+
+	"github.com/keywave-go/keywave/tool/mcp/internal/unread"
 )
 
 // A server can keep state for a session, such as the selected project. In a new session, calls
@@ -24,6 +26,9 @@ type stateWatch struct {
 // the warning.
 func (w *stateWatch) beginSession() { w.isDue.Store(w.hasResult.Load()) }
 
+// warnAgain passes a warning that has not reached the model on to the next result.
+func (w *stateWatch) warnAgain() { w.isDue.Store(true) }
+
 // takeWarning is called for each result. It returns a warning for the first one after a new
 // session has begun, and "" for all others.
 func (s *server) takeWarning(ctx context.Context) string {
@@ -35,6 +40,7 @@ func (s *server) takeWarning(ctx context.Context) string {
 	if !isDue {
 		return ""
 	}
+	unread.OnDrop(ctx, s.state.warnAgain)
 	return fmt.Sprintf(lostStateFormat, s.Name)
 }
 
@@ -47,7 +53,7 @@ func (s *server) withWarning(ctx context.Context, result json.RawMessage) json.R
 	}
 	extended, ok := appendText(result, warning)
 	if !ok {
-		s.state.isDue.Store(true) // for the next result
+		s.state.warnAgain()
 		return result
 	}
 	return extended

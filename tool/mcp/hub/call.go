@@ -13,6 +13,7 @@ import (
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/tool"
 	"github.com/keywave-go/keywave/tool/mcp/internal/order"
+	"github.com/keywave-go/keywave/tool/mcp/internal/unread"
 )
 
 // A call is a call of the client.
@@ -97,8 +98,10 @@ func (c *call) forward(ctx context.Context) (sdk.Result, error) {
 // runIn runs the call in a pipeline.
 func (c *call) runIn(ctx context.Context, tools tool.Tools) (sdk.Result, error) {
 	pipeline := tool.Pipeline{RepairArguments: true, Observe: c.observe, Middleware: []tool.Middleware{c.holding}}
+	ctx, innerResults := unread.Track(ctx)
 	results, err := pipeline.Run(ctx, tools, []tool.Call{{Name: c.params.Name, Arguments: string(c.params.Arguments)}})
 	if err != nil {
+		innerResults.Drop() // before the program gives up its place to the next write
 		return nil, err
 	}
 	return toMCP(results[0]), nil
