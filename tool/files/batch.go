@@ -79,7 +79,10 @@ func (w *workspace) searchFiles(ctx context.Context, in *grepArgs, p *search.Pat
 		workers.Go(func() { (&worker{pattern: p, beyondASCII: beyondASCII}).run(ctx, d.work) })
 	}
 	left := &d.all.unsearched
-	err := in.selection.walk(ctx, in.at, walker{w, in.Ignored, d.visit, d.unread, left.ignored.add, left.links.add})
+	err := in.selection.walk(ctx, in.at, walker{
+		workspace: w, all: in.Ignored, visit: d.visit, unread: d.unread,
+		ignored: left.ignored.add, link: left.links.add,
+	})
 	d.deal()
 	if err != nil && !errors.Is(err, errEnough) {
 		return findings{}, err

@@ -38,8 +38,8 @@
 // A write or an edit can also name the version that the file must have. Several edits in one message
 // can all name the version that the model has read, as long as nothing but those edits has changed
 // the file since. That does not hold for a write, for a later message, or for nested calls such as
-// those of a program. If a message pauses for an approval, the calls after the pause count as a
-// later message. Their error then advises the model to leave out the version.
+// those of a program. If a message pauses for a late approval between two such edits, the second
+// fails too, and its error advises the model to leave out the version.
 //
 // A file that the tools have never read has no known version, so a write replaces it, whatever it
 // holds. If people or other agents work in the directory, call [Workspace.ProtectUnseen] to protect
@@ -49,7 +49,7 @@
 // A read updates the remembered version when it runs, even if the model gets its result only later,
 // as in a [tool.Async]. ProtectUnseen keeps a write from relying on such a read.
 //
-// If two calls change the same version of a file, one of them fails, even if they run in different
+// If two calls change the same version of a file at once, one fails, even if they run in different
 // processes on one machine. To ensure that, a call locks the file's directory while it checks the
 // version and replaces the file. It uses flock, or a named object on Windows, and fails if another
 // process holds that lock for 30 seconds. Editors and shell commands take no such lock, so they can

@@ -66,9 +66,9 @@ func (w *workspace) mustBeOwnChange(p keys.Path, by editor, named, now string) e
 		return nil
 	}
 	refusal := compare(named, now)
-	remembered := w.known("", p)
-	changedByOthers := remembered != "" && remembered != now
-	if changedByOthers {
+	isUnknown := w.known("", p) == "" // as after a restart without Restore
+	mayBeOwnEdit := isUnknown || w.edits.endAt(p.Key, now)
+	if !mayBeOwnEdit {
 		return refusal
 	}
 	return fmt.Errorf("%w, or leave out version if only your own edit has changed it", refusal)

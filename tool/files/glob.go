@@ -72,7 +72,10 @@ func (w *workspace) glob(ctx context.Context, in *globArgs) (v globValue, err er
 	}
 	unread := func(string, error) { v.Skipped++ }
 	var left unsearched
-	err = in.selection.walk(ctx, in.at, walker{w, in.Ignored, add, unread, left.ignored.add, left.links.add})
+	err = in.selection.walk(ctx, in.at, walker{
+		workspace: w, all: in.Ignored, visit: add, unread: unread,
+		ignored: left.ignored.add, link: left.links.add,
+	})
 	if v.More = errors.Is(err, errEnough); v.More || err == nil {
 		v.Notes, err = in.selection.doubts(len(v.Paths) == 0)
 	}

@@ -47,7 +47,7 @@ func editorOf(ctx context.Context, call *tool.Invocation) editor {
 }
 
 // follows reports whether e is a later call of the same message. A call does not follow itself, or
-// middleware that repeats it would make its edit twice.
+// middleware that repeats it would make its edit twice. So no zero editor follows another.
 func (e editor) follows(earlier editor) bool {
 	return e.message == earlier.message && e.index > earlier.index
 }
@@ -74,4 +74,11 @@ func (o *ownEdits) between(key, from, to string) (last editor, found bool) {
 	defer o.mu.Unlock()
 	series := o.byKey[key]
 	return series.last, series.after == to && slices.Contains(series.before, from)
+}
+
+// endAt reports whether the latest edit of a file has left this version.
+func (o *ownEdits) endAt(key, version string) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.byKey[key].after == version
 }

@@ -2,6 +2,7 @@ package files
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 
@@ -34,6 +35,7 @@ func TestEditsOfOneMessageCanNameOneVersion(t *testing.T) {
 		"another version":        {nil, []tool.Call{upper("a"), invented}, "Abc", "has changed"},
 		"someone else":           {nil, []tool.Call{upper("a"), other, upper("b")}, "Abc!", "read it again$"},
 		"someone else, an edit":  {nil, []tool.Call{upper("a"), other, read, plain, upper("c")}, "ABc!", "has changed"},
+		"someone else, a read":   {nil, []tool.Call{other, read, upper("b")}, "Abc!", "read it again$"},
 		"after a write":          {nil, []tool.Call{upper("a"), write, upper("b")}, "Abc!", "has changed"},
 		"a write":                {nil, []tool.Call{upper("a"), oldWrite}, "Abc", "read it again$"},
 		"later message":          {[]tool.Call{upper("a")}, []tool.Call{call("list"), upper("b")}, "Abc", leaveOutVersion},
@@ -129,5 +131,32 @@ func TestAFileStaysSeenAfterRestoredEditsWithOneVersion(t *testing.T) {
 			ws.Restore(calls[i], r)
 		}
 		assert.Equal(t, isSeen, !w.do("write", "path", "f", "content", "x").IsError)
+	}
+}
+
+func TestEditsWithOneVersionAndLateApprovals(t *testing.T) {
+	for when, want := range map[tool.AskWhen]string{tool.AskEach: leaveOutVersion, tool.AskFirst: "1 replacement"} {
+		w := newWorld(t, "f = abc")
+		pipeline := &tool.Pipeline{
+			AskWhen: when,
+			Policy: func(context.Context, *tool.Invocation) (tool.Verdict, error) {
+				return tool.Verdict{Action: tool.Ask}, nil
+			},
+			Approve: func(context.Context, tool.Question) (tool.Answer, error) { return tool.Answer{}, tool.ErrPending },
+		}
+		calls := []tool.Call{upper("a"), upper("b")}
+		results, err := pipeline.Run(t.Context(), w.tools, calls)
+		for errors.Is(err, tool.ErrPending) {
+			answers := map[string]tool.Answer{}
+			for _, r := range results {
+				if r.Pending != nil && r.Pending.Question != "" {
+					answers[r.Pending.Question] = tool.Answer{Allow: true}
+				}
+			}
+			take := func(ctx context.Context, interrupted []tool.Result) error { return nil }
+			results, err = pipeline.Resume(t.Context(), w.tools, tool.Resumption{Calls: calls, Results: results, Answers: answers, Take: take})
+		}
+		require.NoError(t, err)
+		assert.Contains(t, results[1].Text(), want)
 	}
 }

@@ -28,6 +28,9 @@ type Change struct {
 // would fail with; of a reading call, only the paths are checked. Preview changes nothing,
 // and does not count as reading the file.
 //
+// If a message pauses between two edits that name one version, the second fails after its approval,
+// although it has had a preview. To avoid that, use [tool.AskFirst], and give all answers together.
+//
 // In a [tool.Async], pass the context that Policy or Approve was given. With any other, Preview
 // cannot tell that the model has not got the result of a read yet, or which edits belong to one
 // message, although the call itself can.

@@ -10,7 +10,7 @@ import (
 // Following a path drops a slash at its end. Without the checks in this file, a move to "backup/"
 // would make a file named backup, and a second one could replace that.
 
-// namesDirectory reports whether a path is spelled so that only a directory can have it.
+// namesDirectory reports whether a path ends with a slash, or with "/.", which means the same.
 func namesDirectory(given string) bool {
 	given = filepath.ToSlash(given)
 	return strings.HasSuffix(given, "/") || strings.HasSuffix(given, "/.")

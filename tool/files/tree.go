@@ -80,7 +80,13 @@ func (w *workspace) movable(ctx context.Context, from, to place) (fs.FileInfo, e
 	if info.IsDir() {
 		return info, nil
 	}
-	return info, cmp.Or(w.mustFitSpelling(from.given, from.Rel), w.mustNameMovedFile(from, to))
+	if err := w.mustFitSpelling(from.given, from.Rel); err != nil {
+		return nil, err
+	}
+	if err := w.mustNameMovedFile(from, to); err != nil {
+		return nil, err
+	}
+	return info, nil
 }
 
 // mustHaveRoom returns an error if a move of the file with the info must not replace what is at its

@@ -32,7 +32,8 @@ type walker struct {
 // walk visits all that can be read at and below a path, including what is ignored.
 func (w *workspace) walk(ctx context.Context, rel string, visit func(rel string, mode fs.FileMode) error) error {
 	visitNode := func(n node) error { return visit(n.rel, n.mode) }
-	return walker{w, true, visitNode, func(string, error) {}, nil, func(node) {}}.run(ctx, rel)
+	all := walker{workspace: w, all: true, visit: visitNode, unread: func(string, error) {}, link: func(node) {}}
+	return all.run(ctx, rel)
 }
 
 func (w walker) run(ctx context.Context, rel string) error {
