@@ -39,12 +39,13 @@ func comparer(t *testing.T, world World[*keys.Root], show func(time.Time) string
 func TestFilesMayGrowOlderDuringAComparison(t *testing.T) {
 	seconds := func(m time.Time) int { return int(time.Since(m).Seconds()) }
 	for name, show := range map[string]func(time.Time) string{
-		"seconds":    func(m time.Time) string { return fmt.Sprint(seconds(m)) },
-		"rounded":    func(m time.Time) string { return time.Since(m).Round(time.Second).String() },
-		"Unix times": func(m time.Time) string { return fmt.Sprint(time.Now().Unix() - m.Unix()) },
-		"minutes":    func(m time.Time) string { return fmt.Sprint(seconds(m) / 60) },
-		"new words":  func(m time.Time) string { return strings.TrimSuffix(fmt.Sprint("1h ", seconds(m)%60), " 0") },
-		"with date":  func(m time.Time) string { return fmt.Sprint(m, seconds(m)) },
+		"seconds":      func(m time.Time) string { return fmt.Sprint(seconds(m)) },
+		"rounded":      func(m time.Time) string { return time.Since(m).Round(time.Second).String() },
+		"Unix times":   func(m time.Time) string { return fmt.Sprint(time.Now().Unix() - m.Unix()) },
+		"rounded Unix": func(m time.Time) string { return time.Since(time.Unix(m.Unix(), 0)).Round(time.Second).String() },
+		"minutes":      func(m time.Time) string { return fmt.Sprint(seconds(m) / 60) },
+		"new words":    func(m time.Time) string { return strings.TrimSuffix(fmt.Sprint("1h ", seconds(m)%60), " 0") },
+		"with date":    func(m time.Time) string { return fmt.Sprint(m, seconds(m)) },
 		"a listing": func(m time.Time) string {
 			first := seconds(m)
 			time.Sleep(60 * time.Millisecond)
@@ -76,6 +77,28 @@ func TestNoAgeChangesDuringAShortCheck(t *testing.T) {
 			return strings.TrimSuffix(fmt.Sprintf("%v, 1h %ds", m, int(time.Since(m).Seconds())%60), " 0s")
 		})
 		for range 4 {
+			assert.Empty(t, compare())
+		}
+	})
+}
+
+func TestFilesMayGrowOlderInAWorldThatAddsAFolder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(250 * time.Millisecond)
+		world := Directory(project)
+		plain, file := world.New, world.Spellings("b.txt")[0]
+		world.New = func() (*keys.Root, error) {
+			root, err := plain()
+			require.NoError(t, err)
+			return root, root.Mkdir(".cache", 0o700)
+		}
+		compare := comparer(t, world, func(time.Time) string {
+			time.Sleep(23 * time.Millisecond)
+			info, err := os.Stat(file)
+			assert.NoError(t, err)
+			return fmt.Sprint(int(time.Since(info.ModTime()).Seconds()))
+		})
+		for range 80 {
 			assert.Empty(t, compare())
 		}
 	})
