@@ -39,7 +39,7 @@ const (
 // hostFailureNotice returns the last line of a result whose calls the host could not run or record.
 func (r *run) hostFailureNotice(err error) string {
 	notice := "An error in the host has stopped the work of the program: " + bounded(err.Error(), maxFailure) + "."
-	hasRun := func(c call) bool { return c.ran }
+	hasRun := func(c call) bool { return c.ending != notRun }
 	if r.finished < r.submitted || slices.ContainsFunc(r.calls, hasRun) {
 		notice += " " + effectsWarning
 	}
@@ -110,7 +110,7 @@ func (r *run) unawaited(o Outcome) (items []string) {
 	var names []string
 	numbers := map[string][]string{}
 	for i, c := range r.calls {
-		hasSucceeded := c.ran && c.failure == ""
+		hasSucceeded := c.ending == succeeded && c.failure == ""
 		if !hasSucceeded || !r.hasMissed(o, i) {
 			continue
 		}

@@ -39,7 +39,6 @@ type run struct {
 type call struct {
 	name    string
 	index   int    // how many calls the lane has got before it
-	ran     bool   // the body may have had an effect
 	failure string // why the call has failed
 	leftOut string // what its value lacks, in the words of the tool
 	late    bool   // its result came after the end of the program
@@ -178,7 +177,7 @@ func (r *run) committed(number, size int, result tool.Result) (value json.RawMes
 		failure = fmt.Sprintf("%s has run, but its result has %d bytes, and a program can take %d: ask for less", c.name, len(value), maxResult)
 		value = nil
 	}
-	c.ran, c.failure, c.late = result.Code.MayHaveRun(), failure, r.ctx.Err() != nil
+	c.failure, c.late = failure, r.ctx.Err() != nil
 	c.ending = endingOf(result, r.mayHaveEffect[c.index])
 	c.uncertain = failure != "" && r.mayHaveEffect[c.index]
 	c.leftOut = leftOutOf(value)
