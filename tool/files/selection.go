@@ -185,6 +185,9 @@ func (s selection) filterIgnored(base string, ignored func(node)) func(node) {
 // filterLinks passes on the links that can lead to something selected. Each is taken for a
 // directory: the search has not claimed its target, so the result must not depend on that.
 func (s selection) filterLinks(base string, link func(node)) func(node) {
+	if s.byName && !s.negated {
+		return link // any directory can have a file with that name, so matching would only cost time
+	}
 	return func(n node) {
 		probe := s.filterIgnored(base, func(node) { link(n) })
 		probe(node{rel: n.rel, mode: fs.ModeDir})
