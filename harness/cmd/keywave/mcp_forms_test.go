@@ -346,6 +346,15 @@ var formScenarios = []struct {
 		options: &formOptions{timeout: callTimeout, cancelWait: briefWait}, run: func(s formTrial) {
 			began := time.Now()
 			s.client.send("change")
+			s.nextCall()
+			s.change(s.other)
+			assert.GreaterOrEqual(s, time.Since(began), callTimeout+briefWait)
+			s.gets(s.client, "may have had an effect")
+		}},
+	{name: "a confirmed timeout keeps the claims", forms: formsWithEntries, transport: "stdio",
+		options: &formOptions{timeout: callTimeout, cancelWait: briefWait}, run: func(s formTrial) {
+			began := time.Now()
+			s.client.send("change")
 			s.server.confirmsCancel.Store(s.nextCall())
 			s.change(s.other)
 			assert.GreaterOrEqual(s, time.Since(began), callTimeout+briefWait)
