@@ -29,8 +29,8 @@ type execution struct {
 	children    atomic.Int64  // how many calls the body has made
 	firstLane   atomic.Uint64 // the number of the first lane for those calls
 
-	// effectReported outlasts the error of a body that middleware has not waited for, which
-	// goodRuns does not. The runner writes it, and Commit reads it: see effect.go.
+	// effectReported says that the call may have had an effect in spite of its error. Commit cannot
+	// rely on goodRuns alone, which drops if a body fails after middleware has stopped waiting for it.
 	effectReported atomic.Bool
 }
 

@@ -45,13 +45,16 @@
 // # LiteLLM
 //
 // Over chat completions, LiteLLM gets back the signed reasoning that it has sent: thinking_blocks,
-// reasoning_items, and the provider_specific_fields of calls. Some providers behind it refuse these,
-// for example after a change of model. The request is then sent without them: at once if the error
-// names them, and otherwise after all other tries. If that helps, later requests of this model leave
-// them out too. After an error that may pass by itself, such as the status 403 or 500, it must help
-// twice in a row. There is no such try after a broken connection, or after an error about the key,
-// the credit, the model's name, the rate or the length that does not name them. An error that says
-// that reasoning cannot be verified is treated as described below.
+// reasoning_items, and the provider_specific_fields of calls. If a conversation moves to another
+// model, they can reach a provider that does not accept them. The request is then sent without them:
+// at once if the error names them, and otherwise after all other tries.
+//
+// If that helps, later requests leave them out too, in all sessions that share the result of [New].
+// After an error that may pass by itself, such as the status 403 or 500, it must help twice in a row.
+//
+// They are not left out after a broken connection. Nor are they after an error about the key, the
+// credit, the model's name, the rate or the length, unless it names them. An error that says that
+// reasoning cannot be verified is treated as described below.
 //
 // # Failures
 //
@@ -216,7 +219,8 @@ func (m *model) generate(ctx context.Context, r harness.Request) (session.Messag
 	case lastErr == nil:
 		m.noteSignedRefused(refusal)
 	case mayBeOutage && errors.Is(lastErr, toolong.ErrUnexplained):
-		return message, err // the server may only miss its reasoning, which is no cause for a cut
+		// The server may be back, and demand its reasoning. With lastErr, the agent would cut the history.
+		return message, err
 	}
 	return message, lastErr
 }

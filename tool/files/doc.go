@@ -12,8 +12,8 @@
 //	remove          path [recursive]
 //	make_directory  path
 //
-// A path that ends with a slash names a directory. A call that would make, change, move or remove a
-// file or a link under such a path fails, and its error suggests another path.
+// Only the path of a directory may have a slash at its end. A call fails if it would make, change,
+// move or remove a file or a link under a name such as "backup/". Its error suggests another path.
 //
 // # Calls that overlap
 //

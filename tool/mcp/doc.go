@@ -96,7 +96,8 @@
 // still run there, and the first result that the server sends gets a note that warns the model. In a
 // loop of your own, send the Notes of each [tool.Result] to the model too. Middleware or a review that
 // replaces a result must keep them. There is no note if you continue a conversation with a new
-// Client, or if a server over HTTP has no sessions.
+// Client, or if a server over HTTP has no sessions. If several conversations share a Client, only
+// the one that gets that first result is warned.
 //
 // If a server answers input_required, the Client repeats the call. If a server's list of tools does
 // not end, the Client stops after ten pages without a new tool, or at the limit on tools. It uses
