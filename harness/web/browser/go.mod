@@ -5,7 +5,7 @@ go 1.26.1
 require (
 	github.com/chromedp/cdproto v0.159.0
 	github.com/chromedp/chromedp v0.23.0
-	github.com/keywave-go/keywave v0.0.0-20261229120437-413677d32d1e
+	github.com/keywave-go/keywave v0.0.0-20261229152026-65a45263cb87
 	github.com/stretchr/testify v1.10.0
 )
 

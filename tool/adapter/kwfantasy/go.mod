@@ -4,7 +4,7 @@ go 1.26.6
 
 require (
 	charm.land/fantasy v0.41.2
-	github.com/keywave-go/keywave v0.0.0-20261229120437-413677d32d1e
+	github.com/keywave-go/keywave v0.0.0-20261229152026-65a45263cb87
 	github.com/stretchr/testify v1.12.0
 )
 

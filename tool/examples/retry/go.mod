@@ -4,7 +4,7 @@ go 1.26.1
 
 require (
 	github.com/cenkalti/backoff/v5 v5.0.3
-	github.com/keywave-go/keywave v0.0.0-20261229120437-413677d32d1e
+	github.com/keywave-go/keywave v0.0.0-20261229152026-65a45263cb87
 )
 
 require (
