@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat 557dc55798d6f1fa4ee4c85755a073704df4cecc $(MODULES)
+	.ci/compat 239d5a1c34db01fed3236bbacfd7b6ff369b14ec $(MODULES)
