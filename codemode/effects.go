@@ -59,7 +59,7 @@ func (r *run) effects() string {
 	case ran == 0 && count[ownError] == 0:
 		return "None of its calls ran."
 	case ran == 0:
-		return "None of its calls succeeded."
+		return "No call succeeded. A failed call may have had an effect, unless its error says otherwise."
 	case count[succeeded] == 0:
 		text = fmt.Sprintf("%d of its calls ran, and then ended with an error.", ran)
 	case count[disrupted] > 0:

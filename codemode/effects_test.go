@@ -101,7 +101,7 @@ func TestC9AnErrorThatIsShownDoesNotStandForAnEqualOne(t *testing.T) {
 func TestOnlyTheEffectsOfSuccessesAreSaidToStay(t *testing.T) {
 	for mishaps, want := range map[string]string{
 		"denied":       "None of its calls ran.",
-		"own":          "None of its calls succeeded.",
+		"own":          "No call succeeded. A failed call may have had an effect, unless its error says otherwise.",
 		"rollback":     "1 of its calls ran, and then ended with an error.",
 		"middleware":   "1 of its calls ran, and then ended with an error.",
 		"large":        "1 of its calls ran. The effects stay.",
