@@ -40,13 +40,14 @@ func (in *editArgs) draft(ctx context.Context, w *workspace, p keys.Path, by edi
 	}
 	d.known = versionOf(d.before)
 	d.movesLines = movesLines(in.Old, in.New)
+	d.texts = editTextsOf(in.Old, in.New)
 	d.after, d.replaced, err = replacement{in.Old, in.New, in.ReplaceAll}.inFile(d.before)
 	seen := w.known(in.Version, p)
 	if seen == "" || seen == d.known {
 		return d, err
 	}
 	if in.Version != "" {
-		return d, cmp.Or(w.mustBeOwnChange(p, by, in.Version, d.known), err)
+		return d, cmp.Or(w.mustBeOwnChange(p, by, in.Version, d.known), err, w.mustNotRepeat(p, in.Version, d))
 	}
 	// The edit makes its version the known one. Only in a protected file does something else keep
 	// a later write from destroying the changes that the model has not seen.
@@ -72,6 +73,15 @@ func (w *workspace) mustBeOwnChange(p keys.Path, by editor, named, now string) e
 		return refusal
 	}
 	return fmt.Errorf("%w, or leave out version if only your own edit has changed it", refusal)
+}
+
+// mustNotRepeat returns an error if an edit with an outdated version repeats an earlier one of its
+// message. Models do repeat calls, and an edit that keeps its old text would be made twice.
+func (w *workspace) mustNotRepeat(p keys.Path, named string, d draft) error {
+	if !w.edits.include(p.Key, d.texts) {
+		return nil
+	}
+	return fmt.Errorf("this message has already made the same edit in it, so %w", compare(named, d.known))
 }
 
 // A replacement is an edit without its file.

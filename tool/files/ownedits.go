@@ -19,8 +19,16 @@ type ownEdits struct {
 // An editSeries is edits of one message, between which nothing else has changed the file.
 type editSeries struct {
 	last   editor
-	before []string // the version that each edit has found
-	after  string   // the version that the last one has left
+	before []string    // the version that each edit has found
+	after  string      // the version that the last one has left
+	texts  []editTexts // of each edit
+}
+
+// editTexts identifies the texts of an edit. It has their hashes, because they can be large.
+type editTexts struct{ old, new string }
+
+func editTextsOf(old, new string) editTexts {
+	return editTexts{old: versionOf([]byte(old)), new: versionOf([]byte(new))}
 }
 
 // An editor is the call that makes an edit. It is zero for the calls of programs, which can wait
@@ -53,7 +61,7 @@ func (e editor) follows(earlier editor) bool {
 }
 
 // add notes an edit that has succeeded.
-func (o *ownEdits) add(key string, by editor, before, after string) {
+func (o *ownEdits) add(key string, by editor, before, after string, texts editTexts) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	series := o.byKey[key]
@@ -64,7 +72,10 @@ func (o *ownEdits) add(key string, by editor, before, after string) {
 	if o.byKey == nil {
 		o.byKey = map[string]editSeries{}
 	}
-	o.byKey[key] = editSeries{last: by, before: append(series.before, before), after: after}
+	series.last, series.after = by, after
+	series.before = append(series.before, before)
+	series.texts = append(series.texts, texts)
+	o.byKey[key] = series
 }
 
 // between reports whether the latest series of edits leads from one version of a file to another.
@@ -81,4 +92,11 @@ func (o *ownEdits) endAt(key, version string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.byKey[key].after == version
+}
+
+// include reports whether the latest series of edits of a file has one with these texts.
+func (o *ownEdits) include(key string, texts editTexts) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return slices.Contains(o.byKey[key].texts, texts)
 }

@@ -160,3 +160,43 @@ func TestEditsWithOneVersionAndLateApprovals(t *testing.T) {
 		assert.Contains(t, results[1].Text(), want)
 	}
 }
+
+func TestAMessageDoesNotRepeatAnEditWithAnOldVersion(t *testing.T) {
+	edit := func(path, old, new string) tool.Call {
+		return call("edit", "path", path, "old", old, "new", new, "version", versionOf([]byte("abc")))
+	}
+	insert, plain := edit("f", "a", "a!"), call("edit", "path", "f", "old", "a", "new", "a!")
+	const repeated, made = "already made the same edit.*read it again$", "1 replacement"
+	for name, c := range map[string]struct {
+		calls      []tool.Call
+		want, last string
+	}{
+		"twice":                {[]tool.Call{insert, insert}, "a!bc abc", repeated},
+		"after another edit":   {[]tool.Call{insert, upper("b"), insert}, "a!Bc abc", repeated},
+		"first without":        {[]tool.Call{plain, insert}, "a!bc abc", repeated},
+		"second without":       {[]tool.Call{insert, plain}, "a!!bc abc", made},
+		"another edit follows": {[]tool.Call{insert, insert, upper("b")}, "a!Bc abc", made},
+		"another new text":     {[]tool.Call{insert, edit("f", "a", "a?")}, "a?!bc abc", made},
+		"another old text":     {[]tool.Call{insert, edit("f", "c", "a!")}, "a!ba! abc", made},
+		"two files":            {[]tool.Call{insert, edit("g", "b", "B"), edit("g", "a", "a!")}, "a!bc a!Bc", made},
+		"back and forth":       {[]tool.Call{upper("a"), edit("f", "A", "a"), upper("a")}, "Abc abc", made},
+		"the first has failed": {[]tool.Call{edit("f", "A", "x"), upper("a"), edit("f", "A", "x")}, "xbc abc", made},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, "f = abc", "g = abc")
+			ws := w.restart()
+			w.run([]tool.Call{upper("b"), call("edit", "path", "f", "old", "B", "new", "b")}) // no repeat of these counts
+			var previewErr error
+			pipeline := &tool.Pipeline{Policy: func(ctx context.Context, c *tool.Invocation) (tool.Verdict, error) {
+				_, previewErr = ws.Preview(ctx, c)
+				return tool.Verdict{Action: tool.Allow}, nil
+			}}
+			results, err := pipeline.Run(t.Context(), w.tools, c.calls)
+			require.NoError(t, err)
+			last := results[len(results)-1]
+			assert.Equal(t, c.want, w.text("f")+" "+w.text("g"))
+			assert.Regexp(t, c.last, last.Text())
+			assert.Equal(t, last.IsError, previewErr != nil)
+		})
+	}
+}

@@ -101,7 +101,7 @@ func (w *workspace) restoreEdit(p keys.Path, named, after string) {
 		before = remembered
 	}
 	w.received.edit(p.Key, before, after)
-	w.edits.add(p.Key, editor{}, before, after)
+	w.edits.add(p.Key, editor{}, before, after, editTexts{}) // no later edit belongs to its message
 }
 
 func (w *workspace) restoreMove(call tool.Call, result tool.Result) {

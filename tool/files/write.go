@@ -56,6 +56,7 @@ type draft struct {
 	known         string // the version that the file must have; empty: any
 	before, after []byte
 	replaced      int
+	texts         editTexts
 	movesLines    bool
 	unseen        bool // before is not the version that the model has seen
 	notes         []string
@@ -160,7 +161,7 @@ func (w *workspace) apply(ctx context.Context, at place, in drafter) (v writeVal
 	}
 	w.seen.Store(p.Key, v.Version)
 	if d.isEdit() {
-		w.edits.add(p.Key, by, d.known, v.Version)
+		w.edits.add(p.Key, by, d.known, v.Version, d.texts)
 	}
 	switch {
 	case !d.isEdit():
