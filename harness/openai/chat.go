@@ -18,6 +18,15 @@ type choice struct {
 	Error        json.RawMessage
 }
 
+// onlyThinks reports whether a choice has nothing but a piece of reasoning.
+func (c choice) onlyThinks() bool {
+	if c.Delta == nil || c.Message != nil || c.FinishReason != "" {
+		return false
+	}
+	hasOutput := c.Delta.said() != "" || len(c.Delta.ToolCalls) > 0
+	return c.Delta.ReasoningContent != nil && !hasOutput
+}
+
 type delta struct {
 	Content   content
 	Refusal   text
@@ -104,7 +113,9 @@ func (a *answer) addOtherCalls(d delta) {
 
 func (a *answer) addChoice(c choice) {
 	a.firstChoice = cmp.Or(a.firstChoice, &c.Index)
-	if c.Index != *a.firstChoice {
+	// Some versions of LiteLLM number the parts of OpenAI's reasoning summary as if they were choices.
+	// A real second choice still shows in its text, its calls or its end.
+	if c.Index != *a.firstChoice && !c.onlyThinks() {
 		a.severalChoices = true
 		return
 	}

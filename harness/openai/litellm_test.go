@@ -220,3 +220,26 @@ func TestStoredSignedReasoningIsSentBack(t *testing.T) {
 	require.NoError(t, err)
 	assertAllSigned(t, s.sent[0])
 }
+
+func TestThePartsOfASummaryAreOneChoice(t *testing.T) {
+	part := func(index int, text string) string {
+		return fmt.Sprintf(`{"choices":[{"index":%d,"delta":{"content":"","reasoning_content":%q}}]}`, index, text)
+	}
+	s := newScript(t, Config{API: Chat}, events(part(0, "a"), part(1, "b"), part(0, "c"), part(2, "d"), saysHi, stop))
+	assert.Equal(t, "Hi", s.step().Text())
+	s.step()
+	assert.Contains(t, s.sent[1], `"reasoning_content":"abcd"`)
+
+	for _, second := range []string{
+		`"delta":{"reasoning_content":"b","content":"Ho"}`,
+		`"delta":{"reasoning_content":"b",` + readCall + `}`,
+		`"delta":{"reasoning_content":"b"},"finish_reason":"length"`,
+		`"delta":{"reasoning_content":"b"},"message":{}`,
+		`"delta":{"role":"assistant"}`,
+		`"logprobs":null`,
+	} {
+		s := newScript(t, Config{API: Chat}, events(part(0, "a"), `{"choices":[{"index":1,`+second+`}]}`, saysHi, stop))
+		_, err := s.model(t.Context(), s.Request)
+		assert.ErrorContains(t, err, "more than one choice", second)
+	}
+}
