@@ -73,6 +73,7 @@
 //   - If the model has no vision, or the server takes no images now, a text replaces each image.
 //   - A short message of the assistant is put between results and a message of the user.
 //   - Reasoning that the server does not take back is left out.
+//   - If the server demands reasoning with every answer, those without any get a placeholder.
 //   - Alternatives at the top of a schema move to its description.
 //   - If none of these helps, the ids of calls are sent as nine letters or digits, as Mistral's models
 //     demand. The log keeps the original ids.

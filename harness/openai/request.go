@@ -138,7 +138,11 @@ func (m *model) assistant(message session.Message, w workarounds) []object {
 		n = native{}
 	}
 	if m.API == Responses {
-		return inputItems(message, n.Items)
+		items := inputItems(message, n.Items)
+		if w.has(emptyReasoning) {
+			return withReasoning(items)
+		}
+		return items
 	}
 	if w.has(noSigned) {
 		n.signedReasoning = signedReasoning{}

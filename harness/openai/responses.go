@@ -182,3 +182,15 @@ func inputItems(m session.Message, kept []object) (items []object) {
 	}
 	return items
 }
+
+// withReasoning puts a placeholder before the items of a message that has no reasoning, such as the
+// answer to a stop. It has a text, because DeepSeek is reported to refuse an empty one.
+func withReasoning(items []object) []object {
+	isReasoning := func(item object) bool { return item["type"] == "reasoning" }
+	if len(items) == 0 || slices.ContainsFunc(items, isReasoning) { // reasoning needs a following item
+		return items
+	}
+	content := []object{{"type": "reasoning_text", "text": "None."}}
+	placeholder := object{"type": "reasoning", "summary": []object{}, "content": content}
+	return slices.Insert(items, 0, placeholder)
+}

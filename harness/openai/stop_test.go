@@ -107,3 +107,30 @@ func TestAServersOwnAnswerIsNotTakenForTheAddedOne(t *testing.T) {
 	s := newScript(t, Config{API: Chat}, events(strings.Replace(saysHi, "Hi", stopAnswer, 1), stop))
 	assert.False(t, stopnote.IsAnswer(s.step()))
 }
+
+func TestASessionContinuesAfterAStopWhereEachAnswerNeedsReasoning(t *testing.T) {
+	const (
+		refusal     = "The `reasoning_text` in the thinking mode must be passed back to the API."
+		placeholder = `{"content":[{"text":"None.","type":"reasoning_text"}],"summary":[],"type":"reasoning"}`
+	)
+	reasoned := whole(200, `{`+ending+`,"output":[`+thought+`,`+comment+`]}`)
+	s := newScript(t, Config{API: Responses}, reasoned, whole(400, refusal), reasoned)
+	log := session.OpenMemory()
+	agent, err := harness.New(t.Context(), log, harness.Config{Model: s.model})
+	require.NoError(t, err)
+	_, err = agent.Ask(t.Context(), "Greet.")
+	require.NoError(t, err)
+
+	stopAndAsk(t, log, s.model, "")
+	assert.NotContains(t, s.sent[1], placeholder, "only a refusal brings it")
+	assert.Contains(t, s.sent[2], placeholder+`,{"content":"`+stopAnswer)
+	assert.Equal(t, 1, strings.Count(s.sent[2], placeholder), "real reasoning needs none")
+
+	stopAndAsk(t, log, s.model, "")
+	require.Len(t, s.sent, 4, "the form is remembered")
+	assert.Equal(t, 2, strings.Count(s.sent[3], placeholder))
+
+	s.Messages = []session.Message{hello[0], {Role: session.RoleAssistant, Native: []byte(`{"server":"other"}`)}, hello[0]}
+	s.step()
+	assert.NotContains(t, s.sent[4], placeholder, "a message without items gets none")
+}

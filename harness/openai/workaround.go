@@ -40,7 +40,7 @@ var refusals = []struct {
 	{alternateRoles, true, "with alternating roles", regexp.MustCompile(`(?i)role .user. after role .tool|roles must alternate`)},
 	{flatSchemas, true, "with simpler schemas", regexp.MustCompile(`anyOf.* at the top level`)},
 	{emptyReasoning, true, "with empty reasoning", regexp.MustCompile(
-		`(?i)reasoning_content.{0,40}(passed back|is missing)|missing .?reasoning_content`)},
+		`(?i)reasoning_(content|text).{0,40}(passed back|is missing)|missing .?reasoning_content`)},
 	{noEncryption, true, "without encrypted reasoning", regexp.MustCompile(`(?i)encrypted.content.*not supported`)},
 	{noStaleReasoning, false, "without earlier reasoning", regexp.MustCompile(
 		`(?i)encrypted.content|'rs_|'reasoning' item|` +
