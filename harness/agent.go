@@ -90,6 +90,11 @@ type Agent struct {
 	// the instructions. Only the current turn uses it.
 	uncounted int
 
+	// signedShare is how much of the signed reasoning the server counts, from 0 to 1. Those tokens
+	// are not in uncounted, because they grow with each answer, and a cut removes them.
+	signedShare float64
+	hasCounted  bool // the server has answered this agent, so both fields are up to date
+
 	// tenantGrants has "always" for each tenant. It is nil if the host keeps the answers, or has no
 	// policy. Only the current turn uses it.
 	tenantGrants map[string]*hooks.Grants

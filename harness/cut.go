@@ -25,6 +25,8 @@ type cutter struct {
 	guessing bool
 
 	tooLarge bool // the server has refused the request for its bytes, not for its tokens
+
+	signedShare float64 // see [Agent]
 }
 
 func newCutter(v *session.View, now session.Cut) cutter {
@@ -43,7 +45,9 @@ func (c cutter) messages(cut session.Cut) []session.Message {
 	return (&session.View{Turns: c.turns, Cut: cut}).Messages()
 }
 
-func (c cutter) size(cut session.Cut) int { return sizeOf(Request{Messages: c.messages(cut)}).bytes() }
+func (c cutter) size(cut session.Cut) int {
+	return sizeOf(Request{Messages: c.messages(cut)}).withSigned(c.signedShare).bytes()
+}
 
 // next returns a cut that about halves what can be left out, or false if nothing can. Each cut
 // costs the provider's cache, so it must make room for many steps.
@@ -111,12 +115,21 @@ func (c cutter) cutOld(base, budget int) session.Cut {
 		from := max(0, c.now.Steps)
 		return from + sort.Search(c.newest-from, func(i int) bool { return c.size(cut(from+i)) <= base+budget })
 	}
-	if results := first(budget, func(n int) session.Cut { return c.with(0, n) }); results < c.newest {
+	results := first(budget, func(n int) session.Cut { return c.with(0, n) })
+	if results < c.newest && !c.crowdsOutResults(base+budget/2) {
 		return c.with(0, results)
 	}
 	// Steps must go. Recent results are worth more than old calls, so they get half of the room.
-	results := first(budget/2, func(n int) session.Cut { return c.with(n, 0) })
+	results = first(budget/2, func(n int) session.Cut { return c.with(n, 0) })
 	return c.with(first(budget, func(n int) session.Cut { return c.with(n, results) }), results)
+}
+
+// crowdsOutResults reports whether the old steps have signed reasoning that counts, and exceed a
+// size even without their results. Only leaving out a step frees the room of its reasoning.
+func (c cutter) crowdsOutResults(limit int) bool {
+	withoutResults := sizeOf(Request{Messages: c.messages(c.with(0, c.newest-1))})
+	counted := withoutResults.withSigned(c.signedShare).bytes()
+	return counted > withoutResults.bytes() && counted > limit
 }
 
 // clipNewest returns a cut that limits each of the newest results, to come close to a total size.

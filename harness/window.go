@@ -1,11 +1,8 @@
 package harness
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -27,6 +24,9 @@ const minSuspectTokens = 1000
 func (s *step) ask(r Request) (session.Message, error) {
 	var cut session.Cut
 	s.log.View(func(v *session.View) { cut = v.Cut })
+	if !s.hasCounted {
+		s.recallCount(r.Tools)
+	}
 	var refused *response // the first one
 	accept := func() error { return nil }
 	for s.ctx.Err() == nil {
@@ -38,7 +38,7 @@ func (s *step) ask(r Request) (session.Message, error) {
 				if err := accept(); err != nil {
 					return got.message, err
 				}
-				return got.message, s.checkCount(size, got.message.Usage.Input)
+				return got.message, s.checkCount(size, got.message.Usage.Input, r.Tools)
 			}
 			worthTrying := refused != nil || sizeOf(Request{Messages: r.Messages}).tokens() >= minSuspectTokens
 			mayBeTooLong := got.tooLong() || got.unexplained() && worthTrying
@@ -57,6 +57,7 @@ func (s *step) ask(r Request) (session.Message, error) {
 			c := newCutter(v, cut)
 			c.guessing = refused != nil && !refused.tooLong()
 			c.tooLarge = refused != nil && refused.tooLarge()
+			c.signedShare = s.signedShare
 			cut, found = c.next()
 		})
 		if !found {
@@ -86,7 +87,7 @@ func (s *step) send(r Request, accept func() error) response {
 // it cannot, the server decides: the size is only an estimate.
 func (s *step) overWindow(request size, tools []*tool.Tool) bool {
 	room := s.config.Window - s.config.Window/8 - s.uncounted // the answer needs room too
-	if s.config.Window == 0 || request.tokens() <= room {
+	if s.config.Window == 0 || request.withSigned(s.signedShare).tokens() <= room {
 		return false
 	}
 	least := Request{Tools: tools}
@@ -142,10 +143,11 @@ type count struct{ sent, counted int }
 
 // checkCount warns, once in a turn, if the server has counted far fewer tokens than were sent. It
 // shortens nothing, because some servers do not count what they have in a cache.
-func (s *step) checkCount(request size, counted int) error {
+func (s *step) checkCount(request size, counted int, tools []*tool.Tool) error {
 	const margin = 1000 // tokens; smaller differences say nothing
 	last, sent := s.last, request.text/bytesPerToken
-	s.last, s.uncounted = count{sent, counted}, max(0, counted-request.tokens())
+	s.last = count{sent, counted}
+	s.learnCount(request, counted, tools)
 	stuck := sent > last.sent && counted <= last.counted
 	if s.warned || counted <= 0 || sent < counted+margin || sent < 2*counted && !stuck {
 		return nil
@@ -167,8 +169,9 @@ const (
 
 // A size estimates a request, in bytes of ordinary text.
 type size struct {
-	text  int // what every server counts
-	other int // files, reasoning and framing
+	text   int // what every server counts
+	other  int // files, reasoning and framing
+	signed int // signed reasoning, which is no part of the estimate: see [size.withSigned]
 }
 
 func (s size) bytes() int  { return s.text + s.other }
@@ -180,7 +183,9 @@ func sizeOf(r Request) (s size) {
 		s.other += len(t.Parameters)
 	}
 	for _, m := range r.Messages {
-		s.other += nativeBytes(m.Native) + frameBytes*(1+len(m.Calls))
+		signed := signedBytes(m.Native)
+		s.signed += signed
+		s.other += len(m.Native) - signed + frameBytes*(1+len(m.Calls))
 		s.add(m.Content)
 		for _, c := range m.Calls {
 			s.text += len(c.Name) + len(c.Arguments)
@@ -191,25 +196,6 @@ func sizeOf(r Request) (s size) {
 	}
 	return s
 }
-
-// nativeBytes estimates a provider's own form of a message. It leaves out what package openai keeps
-// for LiteLLM, which is signatures and a second copy of the reasoning. Counting those would cut a
-// conversation that fills half of the window.
-func nativeBytes(native json.RawMessage) int {
-	isStored := func(name string) bool { return bytes.Contains(native, []byte(name)) }
-	if !slices.ContainsFunc(signedMembers, isStored) { // saves decoding all other reasoning
-		return len(native)
-	}
-	var members map[string]json.RawMessage
-	_ = json.Unmarshal(native, &members) // any other shape counts in full
-	total := len(native)
-	for _, name := range signedMembers {
-		total -= len(members[name])
-	}
-	return total
-}
-
-var signedMembers = []string{"thinking_blocks", "reasoning_items", "provider_specific_fields"}
 
 func (s *size) add(content []tool.Block) {
 	for _, b := range content {
