@@ -152,9 +152,7 @@ func New(ctx context.Context, log *session.Log, config Config) (*Agent, error) {
 //
 // Once a turn has begun, its message stays in the conversation even after a cancel, so the model may
 // act on it in the next turn. After a shutdown, that is what you want. But if a person has stopped
-// the turn, call [Agent.Note] before the next Ask, with a text such as "The user has stopped the
-// task above. Do not continue it, unless the next message resumes or amends it." A model can
-// ignore the note alone, so also follow "After a stop" in tool/HOSTS.md.
+// the turn, cancel it with the cause [ErrStopped], so that the model is told.
 //
 // If the turn pauses for a late approval, the error wraps [tool.ErrPending]. An Ask before the
 // [Agent.Answer] cancels the paused turn; [Agent.Note] does not.
@@ -171,7 +169,7 @@ func (a *Agent) Ask(ctx context.Context, text string, attachments ...tool.Block)
 	return a.run(ctx, message)
 }
 
-// Continue begins a turn without a new message. It is for a turn that has failed or was interrupted. If the model has answered
+// Continue begins a turn without a new message. It is for a turn that has failed, or was interrupted or stopped. If the model has answered
 // already, Continue returns that answer, with [ErrCutOff] if it was cut off. To get the rest of it, ask for it.
 // While a turn is paused, Continue changes nothing and returns [tool.ErrPending].
 func (a *Agent) Continue(ctx context.Context) (answer string, err error) {
@@ -215,6 +213,7 @@ func (a *Agent) tell(d delivery, text string, attachments []tool.Block) (message
 		return 0, errors.New("message to the agent is empty")
 	}
 	a.mu.Lock() // until the message is marked: a request must not deliver it before
+	a.recordEarlierCancel()
 	if d == currentTurn && a.turn == nil {
 		err = ErrNoTurn
 	} else {
@@ -246,7 +245,7 @@ func (a *Agent) SetLimit(n int) {
 
 // Cancel cancels the current turn, if there is one. Calls that have not started do not run, and [Agent.Ask] returns the cause.
 // Messages that no request has delivered wait for the next turn. A nil cause is [context.Canceled]. A turn begins with its first
-// request: before that, only the context of Ask cancels it.
+// request: before that, only the context of Ask cancels it. For a stop button, pass [ErrStopped].
 //
 // Cancel also ends a paused turn: its questions are closed, and its postponed calls do not run. If
 // that could not be saved, the next [session.Log.Sync] or Close returns the error.
@@ -257,7 +256,7 @@ func (a *Agent) Cancel(cause error) {
 		a.turn.stopped = true
 		a.turn.cancel(cause)
 	} else {
-		wasPaused = a.cancelPaused(cmp.Or(cause, context.Canceled).Error())
+		wasPaused = a.cancelPaused(cmp.Or(cause, context.Canceled))
 	}
 	a.mu.Unlock()
 	if !wasPaused {

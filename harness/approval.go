@@ -179,17 +179,17 @@ func (a *Agent) paused() (paused bool) {
 
 // cancelPaused closes the questions of a paused turn, and reports whether there were any. It is
 // called with the lock of the agent held.
-func (a *Agent) cancelPaused(cause string) bool {
-	e := session.Event{Type: session.Cancelled, Text: cause}
+func (a *Agent) cancelPaused(cause error) bool {
+	at := ""
 	a.log.View(func(v *session.View) {
 		if len(v.Questions()) > 0 {
-			e.At = v.CurrentTurn().At
+			at = v.CurrentTurn().At
 		}
 	})
-	if e.At == "" {
+	if at == "" {
 		return false
 	}
-	_, _ = a.log.Append(e) // if it fails, so does the next one
+	_, _ = a.log.Append(cancelEvent(at, cause)) // if it fails, so does the next one
 	return true
 }
 

@@ -14,6 +14,13 @@
 //
 // SERVICES.md, in the directory of this package, is the guide for a service with many users.
 //
+// # Stopping
+//
+// If a person stops a turn, cancel it with the cause [ErrStopped]. The model then learns of the stop
+// before it reads the next message, also after a restart.
+//
+//	agent.Cancel(harness.ErrStopped)
+//
 // # Sub-agents
 //
 // A tool can run an agent of its own, which has its own log. Such a sub-agent inherits the domain

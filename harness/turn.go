@@ -105,7 +105,7 @@ func (a *Agent) run(ctx context.Context, message uint64) (answer string, err err
 		}
 	}
 	a.mu.Lock()
-	a.cancelPaused("a new message came before the approval")
+	a.cancelPaused(errors.New("a new message came before the approval"))
 	a.mu.Unlock()
 	if err := a.endCancelled(ctx); err != nil {
 		return "", err
@@ -344,15 +344,4 @@ func withdrawsCalls(reason string) bool {
 	const call = `{"type":"tool_use","name":"f","input":{}}`
 	calls, err := tool.ParseCalls(fmt.Appendf(nil, `{"stop_reason":%q,"content":[%s,%[2]s]}`, reason, call))
 	return err == nil && calls[0].CutOff
-}
-
-// recordCancel adds the cancel of the turn to the log, unless it is there already or the turn is not open.
-func (t *turn) recordCancel() {
-	t.once.Do(func() {
-		open := false
-		t.log.View(func(v *session.View) { open = v.CurrentTurn() != nil && v.CurrentTurn().At == t.at })
-		if open {
-			_, _ = t.log.Append(session.Event{Type: session.Cancelled, At: t.at, Text: context.Cause(t.ctx).Error()}) // if it fails, so does the next one
-		}
-	})
 }

@@ -44,6 +44,9 @@
 //
 // Releases without late approvals cannot read a log in which a step was resumed.
 //
+// If a person has stopped a turn, its "cancelled" event has the member "stopped". Releases that do
+// not know that member can continue the log, but do not tell the model of the stop.
+//
 // # The format
 //
 // A log is a file with one event in each line, as JSON. This is version 2 of the format.

@@ -92,11 +92,19 @@ func (m Message) Text() string {
 //
 // If a person has refused a call and no result shows that with the whole reason, a message of the
 // user repeats it.
+//
+// After a turn that is [Turn.Stopped], a note of the user says so, and a short answer of the assistant
+// ends the task. Both precede the first message of the next turn that is newer than the cancel, or
+// else its last message. If the host has stored the same note, only the answer is added. A turn that
+// begins without a message resumes the task, and gets neither. Their words are in tool/HOSTS.md.
 func (v *View) Messages() []Message {
 	c := conversation{cut: v.Cut, gapNote: stepsLeftOut}
 	for _, t := range v.Turns {
 		for _, s := range t.Steps {
 			c.step(s)
+		}
+		if t.Stopped {
+			c.stopped = t
 		}
 	}
 	c.noteGap()
@@ -110,6 +118,7 @@ type conversation struct {
 	steps    int // how many of the steps so far have an answer
 	gap      int // how many were left out since the last message
 	gapNote  string
+	stopped  *Turn // the turn that has ended right before the next step, if a person has stopped it
 }
 
 func (c *conversation) step(s *Step) {
@@ -119,8 +128,16 @@ func (c *conversation) step(s *Step) {
 			c.user(clip(n.Content, c.cut.Bytes[c.steps], bytesLeftOut)...)
 		}
 	}
-	for _, m := range s.Told {
+	newTask := -1
+	if c.stopped != nil {
+		newTask = nextTask(c.stopped, s.Told)
+		c.stopped = nil
+	}
+	for i, m := range s.Told {
 		c.noteGap()
+		if i == newTask {
+			c.endStoppedTask(s.Told[:i])
+		}
 		c.user(c.cut.message(m)...)
 	}
 	if s.Message == nil {

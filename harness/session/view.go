@@ -60,6 +60,11 @@ type Turn struct {
 	Reason    EndReason `json:"reason,omitempty"`
 	Text      string    `json:"text,omitempty"` // the error with which the turn ended, or the cause of its cancel
 	Steps     []*Step   `json:"steps"`
+
+	// Stopped says that it was cancelled because a person has stopped it: see [View.Messages].
+	Stopped bool `json:"stopped,omitempty"`
+
+	cancelSeq uint64 // of the event that has cancelled it
 }
 
 // A Step is one request to the model, its answer, and the calls in it.
@@ -154,6 +159,7 @@ func (v *View) Add(e Event) (err error) {
 	case Cancelled:
 		if t := v.CurrentTurn(); t != nil && t.At == e.At && t.Cancelled.IsZero() {
 			t.Cancelled, t.Text = e.Time, e.Text
+			t.Stopped, t.cancelSeq = e.Stopped, e.Seq
 			v.closeQuestions()
 		}
 		v.deliver(e.Messages)

@@ -52,7 +52,7 @@ func run(ctx context.Context) error {
 		Budget:  tool.Budget{Result: 50_000},
 	}
 	config := harness.Config{
-		Model:    answeringStops(standInModel),
+		Model:    standInModel,
 		Tools:    tools,
 		Pipeline: pipeline,
 		Domain:   exec.NewDomain(),

@@ -22,9 +22,7 @@ func standInModel(_ context.Context, r harness.Request) (session.Message, error)
 	for _, result := range last.Results {
 		results = append(results, tool.Result{Content: result.Content}.Text())
 	}
-	parts := strings.Split(last.Text(), stoppedNote)
-	sinceStop := parts[len(parts)-1]
-	for _, words := range command.FindAllStringSubmatch(sinceStop, -1) {
+	for _, words := range command.FindAllStringSubmatch(last.Text(), -1) {
 		call := tool.Call{Name: words[1], Arguments: fmt.Sprintf(`{"id":%s}`, words[2])}
 		answer.Calls = append(answer.Calls, call)
 	}

@@ -102,14 +102,7 @@ func (s *service) withAgent(ctx context.Context, id string, act action) (out rep
 		if err != nil {
 			return err
 		}
-		if err := noteStop(agent, log); err != nil { // in case a crash has followed the stop
-			return err
-		}
 		out.Text, err = act(ctx, agent)
-		// This must precede the release of the log, or a job's report could begin the next turn first.
-		if err := noteStop(agent, log); err != nil {
-			return err
-		}
 		log.View(func(v *session.View) { out.Questions = v.Questions() })
 		if errors.Is(err, tool.ErrPending) { // the turn is paused, and the reply has its questions
 			return nil
@@ -128,8 +121,8 @@ func sessionOf(r *http.Request) string { return r.PathValue("tenant") + "." + r.
 
 func respond(w http.ResponseWriter, out reply, err error) {
 	switch {
-	case errors.Is(err, errStopped):
-		http.Error(w, errStopped.Error(), http.StatusConflict)
+	case errors.Is(err, harness.ErrStopped):
+		http.Error(w, harness.ErrStopped.Error(), http.StatusConflict)
 	case errors.Is(err, tool.ErrNoQuestion):
 		http.Error(w, "the session has no such open question", http.StatusNotFound)
 	case errors.Is(err, session.ErrLocked):

@@ -20,6 +20,9 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
+const stoppedNote = "[The user has stopped the task above. " +
+	"Do not continue it, unless the next message resumes or amends it.]"
+
 // slowModel needs a minute for each answer.
 func slowModel(ctx context.Context, r harness.Request) (session.Message, error) {
 	select {
@@ -140,12 +143,12 @@ func TestTheModelDropsAStoppedRequest(t *testing.T) {
 		message string
 		wait    time.Duration
 		report  string // of a job, before the stop
-		want    string
+		want    string // before the answer to the stop
 	}{
-		"running":  {"reward 3", time.Second, "", "reward 3\n" + stoppedNote + "\nbalance 7"},
-		"paused":   {"print 1", time.Hour, "", stoppedNote + "\nbalance 7"},
-		"reported": {"print 1", time.Hour, "Built.", "Built.\n" + stoppedNote + "\nbalance 7"},
-		"finished": {"hello", time.Hour, "", "balance 7"},
+		"running":  {"reward 3", time.Second, "", "reward 3\n" + stoppedNote},
+		"paused":   {"print 1", time.Hour, "", stoppedNote},
+		"reported": {"print 1", time.Hour, "Built.", "Built.\n" + stoppedNote},
+		"finished": {"hello", time.Hour, "", "hello"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -172,8 +175,9 @@ func TestTheModelDropsAStoppedRequest(t *testing.T) {
 					return standInModel(ctx, r)
 				}
 				require.Equal(t, http.StatusOK, post(s.routes(), "/north/chat", "message=balance 7"))
-				message, answer := read[len(read)-3], read[len(read)-2]
-				assert.Equal(t, c.want, message.Text())
+				before, message, answer := read[len(read)-5], read[len(read)-3], read[len(read)-2]
+				assert.Equal(t, c.want, before.Text())
+				assert.Equal(t, "balance 7", message.Text())
 				require.Len(t, answer.Calls, 1)
 				assert.Equal(t, "balance", answer.Calls[0].Name)
 			})
@@ -190,10 +194,10 @@ func TestAJobsReportFollowsTheNoteOfASingleClick(t *testing.T) {
 		dir := t.TempDir()
 		synctest.Test(t, func(t *testing.T) {
 			var read []session.Message
-			model := answeringStops(func(ctx context.Context, r harness.Request) (session.Message, error) {
+			model := func(ctx context.Context, r harness.Request) (session.Message, error) {
 				read = r.Messages
 				return slowModel(ctx, r)
-			})
+			}
 			config := harness.Config{Model: model, Tools: tools, Pipeline: &tool.Pipeline{Approve: answerLater}}
 			s := &service{config: config, lead: sessionsIn(dir)}
 			var first sync.WaitGroup
@@ -222,12 +226,34 @@ func TestAJobsReportFollowsTheNoteOfASingleClick(t *testing.T) {
 	}
 }
 
-func TestNoRequestEndsWithTheAnswerToAStop(t *testing.T) {
-	messages := []session.Message{{Role: session.RoleUser, Content: tool.Text(stoppedNote).Content}}
-	model := answeringStops(func(ctx context.Context, r harness.Request) (session.Message, error) {
-		assert.Equal(t, messages, r.Messages)
+func TestAStopOnOneReplicaReachesTheModelOfAnother(t *testing.T) {
+	url, path := testDatabase(t), newSession("north")
+	id := strings.ReplaceAll(path[1:], "/", ".")
+	replica := func(model harness.Model) (*service, *postgres.Cluster) {
+		cluster, err := postgres.Open(t.Context(), url)
+		require.NoError(t, err)
+		t.Cleanup(func() { cluster.Close() })
+		return &service{config: harness.Config{Model: model}, lead: cluster.Lead}, cluster
+	}
+	asked := make(chan struct{})
+	first, _ := replica(func(ctx context.Context, r harness.Request) (session.Message, error) {
+		close(asked)
+		return slowModel(ctx, r)
+	})
+	var turn sync.WaitGroup
+	turn.Go(func() { assert.Equal(t, http.StatusConflict, post(first.routes(), path, "message=refund 1")) })
+	<-asked
+	require.Equal(t, http.StatusOK, post(first.routes(), path+"/stop", ""))
+	turn.Wait()
+
+	var read []string
+	second, cluster := replica(func(ctx context.Context, r harness.Request) (session.Message, error) {
+		for _, m := range r.Messages {
+			read = append(read, m.Text())
+		}
 		return standInModel(ctx, r)
 	})
-	_, err := model(t.Context(), harness.Request{Messages: messages})
-	assert.NoError(t, err)
+	require.NoError(t, cluster.Tell(t.Context(), id, "Built."))
+	require.Equal(t, http.StatusOK, post(second.routes(), path, "message=hello"))
+	assert.Equal(t, []string{"refund 1\n" + stoppedNote, "I have stopped that task.", "Built.\nhello"}, read)
 }

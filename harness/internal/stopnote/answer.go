@@ -4,13 +4,10 @@ import (
 	"context"
 
 	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/internal/stopwords"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
-
-// answerText ends the stopped turn. Without it, both tasks reach the model as one message, and a
-// small model does both in spite of the note. These words were tried with such a model.
-const answerText = "I have stopped that task."
 
 // Answered returns a model whose requests have an answer of the assistant between each note and
 // the user's next message. The log does not get these answers.
@@ -30,7 +27,7 @@ func splitAtNotes(m session.Message) (parts []session.Message) {
 	if m.Role != session.RoleUser {
 		return []session.Message{m}
 	}
-	answer := session.Message{Role: session.RoleAssistant, Content: tool.Text(answerText).Content}
+	answer := session.Message{Role: session.RoleAssistant, Content: tool.Text(stopwords.Answer).Content}
 	start := 0
 	// A note at the end gets no answer: servers refuse a request that ends with one, or continue it.
 	for next := 1; next < len(m.Content); next++ {
@@ -44,6 +41,6 @@ func splitAtNotes(m session.Message) (parts []session.Message) {
 	return append(parts, m)
 }
 
-// IsAnswer reports whether a message of the assistant was added by [Answered], or by a host that
-// does the same. No server has sent it.
-func IsAnswer(m session.Message) bool { return m.StopReason == "" && m.Text() == answerText }
+// IsAnswer reports whether a message of the assistant was added by [Answered], by
+// [session.View.Messages], or by a host that does the same. No server has sent it.
+func IsAnswer(m session.Message) bool { return m.StopReason == "" && m.Text() == stopwords.Answer }

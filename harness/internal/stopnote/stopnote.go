@@ -1,18 +1,20 @@
 // Package stopnote has the note with which the commands tell a model that a person has stopped its
 // task. That task stays in the conversation, so the model would otherwise do it with the next one.
+//
+// The commands store the note instead of cancelling with harness.ErrStopped, because their older
+// logs have such notes, and need the answers to them too.
 package stopnote
 
 import (
 	"slices"
 
+	"github.com/keywave-go/keywave/harness/internal/stopwords"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
 
-// Text is the note. People also stop a task only to correct it, so it leaves room for that.
-// Stored notes are recognized by these words.
-const Text = "[The user has stopped the task above. " +
-	"Do not continue it, unless the next message resumes or amends it.]"
+// Text is the note.
+const Text = stopwords.Note
 
 // causes are what a log records for Ctrl+C, in a conversation and during a single task. A turn is
 // also cancelled by a shutdown or an outage, which say nothing about the person's wishes.

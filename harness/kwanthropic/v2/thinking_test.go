@@ -1,6 +1,7 @@
 package kwanthropic_test
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -124,4 +125,26 @@ func TestThinkingAtTheEndOfAnAnswerIsNotSentBack(t *testing.T) {
 	mustAsk(t, log, c.model(plain), nil)
 	mustAsk(t, log, c.model(plain), nil)
 	assert.Empty(t, c.refusals)
+}
+
+func TestThinkingStaysValidAroundAStop(t *testing.T) {
+	c, log := &claude{t: t, steps: 2}, newLog(t)
+	ctx, stop := context.WithCancelCause(t.Context())
+	defer stop(nil)
+	tools := toolsOf(t, func() tool.Result {
+		stop(harness.ErrStopped)
+		return ok()
+	}, "read")
+	agent, err := harness.New(ctx, log, harness.Config{Model: c.model(plain), Tools: tools})
+	require.NoError(t, err)
+	_, err = agent.Ask(ctx, "Remove it.")
+	require.ErrorIs(t, err, harness.ErrStopped)
+
+	for range 2 {
+		mustAsk(t, log, c.model(plain), tools)
+	}
+	assert.Empty(t, c.refusals)
+	assert.Regexp(t, `tool_result.*The user has stopped the task above.*I have stopped that task`, c.last())
+	assert.Equal(t, 1, strings.Count(c.last(), "I have stopped"))
+	assert.Equal(t, len(c.accepted)-1, c.thinking, "each earlier answer has its thinking")
 }
