@@ -19,6 +19,7 @@ func declarations(tools []*tool.Tool) string {
 	b.WriteString("declare const tools: {\n")
 	for _, t := range tools {
 		in, out := newSchema(t.Parameters), newSchema(t.Output)
+		delete(in.root, "nullable") // arguments are always an object
 		optional := "?"
 		if len(texts(in.root["required"])) > 0 {
 			optional = ""
@@ -50,6 +51,19 @@ func newSchema(raw json.RawMessage) *schema {
 // typeOf returns the type that a part of the schema describes, for a line with that indentation.
 func (s *schema) typeOf(part any, indent string) string {
 	p, _ := part.(map[string]any)
+	t := s.plainTypeOf(p, indent)
+	if p["nullable"] != true { // OpenAPI's way to allow null
+		return t
+	}
+	hasNull := t == "null" || strings.HasPrefix(t, "null | ") || strings.HasSuffix(t, " | null")
+	if hasNull || t == "unknown" {
+		return t
+	}
+	return t + " | null"
+}
+
+// plainTypeOf is typeOf without regard to the part's own "nullable".
+func (s *schema) plainTypeOf(p map[string]any, indent string) string {
 	if s.room -= 20 + len(indent); p == nil || s.room < 0 {
 		return "unknown"
 	}

@@ -192,3 +192,20 @@ func FuzzDeclarations(f *testing.F) {
 		isTypeScript(t, text)
 	})
 }
+
+func TestNullableValuesAreDeclaredWithNull(t *testing.T) {
+	for schema, want := range map[string]string{
+		`{"type":"string","nullable":true}`:                           "string | null",
+		`{"type":"string","nullable":false}`:                          "string",
+		`{"enum":["a","b"],"nullable":true}`:                          `"a" | "b" | null`,
+		`{"type":"array","items":{"type":"integer","nullable":true}}`: "(number | null)[]",
+		`{"type":["string","null"],"nullable":true}`:                  "string | null",
+		`{"type":["null","string"],"nullable":true}`:                  "null | string",
+		`{"const":null,"nullable":true}`:                              "null",
+		`{"nullable":true}`:                                           "unknown",
+	} {
+		parameters := `{"type":"object","nullable":true,"properties":{"v":` + schema + `}}`
+		text := codemode.Declarations([]*tool.Tool{declared("f", "", parameters, schema)})
+		assert.Contains(t, text, "v?: "+want+";\n  }): Promise<"+want+">;")
+	}
+}

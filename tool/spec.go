@@ -13,8 +13,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/santhosh-tekuri/jsonschema/v6"
-
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool/internal/clip"
 	"github.com/keywave-go/keywave/tool/internal/schema"
@@ -64,7 +62,8 @@ type Spec[In, Out any] struct {
 	Description string
 
 	// Parameters is a JSON Schema that the model sees instead of the schema derived from In. The
-	// arguments must satisfy both schemas.
+	// arguments must satisfy both schemas. As in OpenAPI, "nullable": true allows null, so make such
+	// a field of In a pointer.
 	Parameters json.RawMessage
 
 	// Unchecked turns off the check of arguments against Parameters. Use it for the tools of other
@@ -219,7 +218,7 @@ type Tool struct {
 	timeout    time.Duration
 	runTimeout time.Duration
 	readOnly   bool
-	schemas    []*jsonschema.Schema                     // that arguments must satisfy
+	schemas    []*schema.Compiled                       // that arguments must satisfy
 	shape      func() schema.Shape                      // of the arguments, for repairs
 	bind       func(json.RawMessage) (boundTool, error) // with arguments that satisfy them
 }

@@ -6,8 +6,6 @@ import (
 	"reflect"
 	"slices"
 	"sync"
-
-	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
 // What follows from a Go type alone is computed once, as in package encoding/json, because hosts and
@@ -28,8 +26,8 @@ type inputKey struct {
 // An input is what follows from the type of a tool's arguments.
 type input struct {
 	accepted json.RawMessage
-	compiled *jsonschema.Schema // of accepted; it is safe for concurrent use
-	shown    json.RawMessage    // nil if the model sees a given schema
+	compiled *Compiled       // of accepted
+	shown    json.RawMessage // nil if the model sees a given schema
 	err      error
 }
 

@@ -23,7 +23,7 @@ import (
 // and where, so that a model can correct a call in one attempt.
 
 // Input returns the schemas that arguments must satisfy, and the one that the model sees.
-func Input(in reflect.Type, given json.RawMessage, unchecked bool) (check []*jsonschema.Schema, shown json.RawMessage, err error) {
+func Input(in reflect.Type, given json.RawMessage, unchecked bool) (check []*Compiled, shown json.RawMessage, err error) {
 	var accepted json.RawMessage
 	switch {
 	case !custom(in, true):
@@ -31,7 +31,7 @@ func Input(in reflect.Type, given json.RawMessage, unchecked bool) (check []*jso
 		if inferred.err != nil {
 			return nil, nil, inferred.err
 		}
-		check, accepted = []*jsonschema.Schema{inferred.compiled}, inferred.accepted
+		check, accepted = []*Compiled{inferred.compiled}, inferred.accepted
 		if len(given) == 0 {
 			return check, slices.Clone(inferred.shown), nil
 		}
@@ -54,7 +54,7 @@ func Input(in reflect.Type, given json.RawMessage, unchecked bool) (check []*jso
 			return nil, nil, fmt.Errorf("parameters contradict %v: %w", in, err)
 		}
 	}
-	return append([]*jsonschema.Schema{s}, check...), Complete(given), nil // the model knows this one: its errors come first
+	return append([]*Compiled{s}, check...), Complete(given), nil // the model knows this one: its errors come first
 }
 
 // contradiction returns an error if no value, or none with some property, can satisfy both schemas.
@@ -101,8 +101,17 @@ func contradiction(at string, given, inferred json.RawMessage) error {
 	return nil
 }
 
+// A Compiled is a schema that can check values. It is safe for concurrent use.
+type Compiled struct {
+	schema   *jsonschema.Schema
+	nullable nullableSchema
+}
+
+// schemaURL is where the validator takes each schema to be.
+const schemaURL = "mem:///schema"
+
 // compileSchema compiles the schema of an object.
-func compileSchema(raw json.RawMessage) (*jsonschema.Schema, error) {
+func compileSchema(raw json.RawMessage) (*Compiled, error) {
 	doc, err := jsonschema.UnmarshalJSON(bytes.NewReader(raw))
 	if err != nil {
 		return nil, err
@@ -110,13 +119,20 @@ func compileSchema(raw json.RawMessage) (*jsonschema.Schema, error) {
 	if s, ok := doc.(map[string]any); !ok || s["type"] != "object" {
 		return nil, errors.New(`the schema must be of type "object": use a struct or a map`)
 	}
-	const url = "mem:///schema"
 	c := jsonschema.NewCompiler()
 	c.UseLoader(noLoader{})
-	if err := c.AddResource(url, doc); err != nil {
+	if err := c.AddResource(schemaURL, doc); err != nil {
 		return nil, err
 	}
-	return c.Compile(url)
+	s, err := c.Compile(schemaURL)
+	if err != nil {
+		return nil, err
+	}
+	compiled := &Compiled{schema: s}
+	if bytes.Contains(raw, []byte(`"nullable"`)) { // no other schema needs the memory
+		compiled.nullable = nullableSchema{doc}
+	}
+	return compiled, nil
 }
 
 // noLoader prevents that a schema reads files or URLs through its references.
@@ -127,10 +143,10 @@ func (noLoader) Load(url string) (any, error) {
 }
 
 // Violations returns everything that is wrong with arguments, one line each, in a stable order.
-func Violations(schemas []*jsonschema.Schema, raw json.RawMessage) []string {
+func Violations(schemas []*Compiled, raw json.RawMessage) []string {
 	doc := document(rawjson.Decoder(raw, rawjson.Lenient...))
 	for _, s := range schemas {
-		err := s.Validate(doc)
+		err := s.schema.Validate(doc)
 		if err == nil {
 			continue
 		}
@@ -138,11 +154,24 @@ func Violations(schemas []*jsonschema.Schema, raw json.RawMessage) []string {
 		if !errors.As(err, &invalid) {
 			return []string{err.Error()}
 		}
+		isExcused := s.nullable.excuse(invalid, doc)
+		if isExcused {
+			continue
+		}
 		lines := appendViolations(nil, invalid)
 		slices.Sort(lines)
 		return slices.Compact(lines)
 	}
 	return nil
+}
+
+// Accepts reports whether an object is known to satisfy a schema, which is JSON without white space.
+func Accepts(schema, object json.RawMessage) bool {
+	compiled, err := compileSchema(asObject(schema))
+	if err != nil || rawjson.Check(object) != nil {
+		return false
+	}
+	return Violations([]*Compiled{compiled}, object) == nil
 }
 
 var printer = english.NewPrinter(language.English)

@@ -1,0 +1,71 @@
+package schema
+
+import (
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/santhosh-tekuri/jsonschema/v6"
+	"github.com/santhosh-tekuri/jsonschema/v6/kind"
+)
+
+// A nullableSchema knows where a schema has OpenAPI's "nullable": true, which the validator ignores.
+// Older MCP servers in Rust mark each optional value that way. The zero value has no such place.
+//
+// It takes away errors instead of adding null to the types. A schema that allows more can refuse
+// more, below "oneOf", "not" or "if", and would describe other mistakes in other words.
+type nullableSchema struct{ root any }
+
+// excuse removes the causes of an error that only object to a null where the schema is nullable. It
+// reports whether the arguments then satisfy the part of the schema that the error is about.
+func (n nullableSchema) excuse(e *jsonschema.ValidationError, arguments any) bool {
+	if n.root == nil {
+		return false
+	}
+	if n.isNullableAt(e.SchemaURL) && valueAt(arguments, e.InstanceLocation) == nil {
+		return true
+	}
+	before := len(e.Causes)
+	e.Causes = slices.DeleteFunc(e.Causes, func(cause *jsonschema.ValidationError) bool {
+		return n.excuse(cause, arguments)
+	})
+	excused := before - len(e.Causes)
+	switch e.ErrorKind.(type) {
+	case *kind.Schema, *kind.Group, *kind.Reference, *kind.AllOf:
+		return excused == before
+	case *kind.AnyOf, *kind.Contains:
+		return excused > 0
+	case *kind.OneOf:
+		return excused == 1
+	}
+	return false
+}
+
+func (n nullableSchema) isNullableAt(location string) bool {
+	fragment, isOurs := strings.CutPrefix(location, schemaURL+"#")
+	pointer, err := url.PathUnescape(fragment)
+	if !isOurs || err != nil {
+		return false
+	}
+	path := slices.Collect(jsontext.Pointer(pointer).Tokens())
+	return as[Shape](valueAt(n.root, path))["nullable"] == true
+}
+
+// valueAt returns the part of a JSON value at a path that the validator has reported.
+func valueAt(value any, path []string) any {
+	for _, name := range path {
+		elements, isArray := value.([]any)
+		if !isArray {
+			value = as[map[string]any](value)[name]
+			continue
+		}
+		i, err := strconv.Atoi(name)
+		if err != nil || i < 0 || i >= len(elements) {
+			return nil
+		}
+		value = elements[i]
+	}
+	return value
+}
