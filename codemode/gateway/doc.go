@@ -78,7 +78,8 @@
 //
 // A server may continue to work on a call after a cancel, a timeout or a lost connection. So unless
 // the call only reads, conflicting calls wait for the server's answer. They wait for at most 30
-// seconds, or for [mcp.Server.CancelWait] if that is set.
+// seconds, or for [mcp.Server.CancelWait] if that is set. A client on revision 2026-07-28 gets no answer
+// to a request that it has cancelled.
 //
 // # Limits
 //

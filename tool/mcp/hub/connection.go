@@ -27,9 +27,16 @@ const (
 type connection struct {
 	sdk.Connection
 	session *session
-	open    sync.Map     // by the id of each open request: its *openCall, which is nil if it is no call
+	open    sync.Map     // the *openRequest for each id
 	pending atomic.Int64 // requests whose response has not been written
 	waiting atomic.Int64 // bytes of the calls that wait
+}
+
+// An openRequest is a request that has no response yet.
+type openRequest struct {
+	call          *openCall // nil if it is no call
+	isSessionless bool
+	isCancelled   atomic.Bool // by the client
 }
 
 // An openCall is a call that has no response yet.
@@ -98,12 +105,13 @@ func (c *connection) accept(ctx context.Context, r *jsonrpc.Request) bool {
 		c.refuse(ctx, r, link.TooMuchWaiting())
 		return false
 	}
-	var call *openCall
+	revision := link.Member[string](r.Params, "_meta", sdk.MetaKeyProtocolVersion)
+	request := &openRequest{isSessionless: revision >= sessionless}
 	if isCall {
-		call = c.openCall(r)
+		request.call = c.openCall(r)
 	}
 	c.pending.Add(1)
-	c.open.Store(r.ID, call)
+	c.open.Store(r.ID, request)
 	return true
 }
 
@@ -130,7 +138,15 @@ func (c *connection) refuse(ctx context.Context, r *jsonrpc.Request, why *link.F
 // find returns the call that a handler has been given.
 func (c *connection) find(r *sdk.CallToolRequest) *openCall {
 	found, _ := c.open.Load(r.ID)
-	return found.(*openCall)
+	return found.(*openRequest).call
+}
+
+// DropResponse is called by the SDK when the client cancels a request, before its response can be
+// written. The SDK holds a lock meanwhile, so it must not wait.
+func (c *connection) DropResponse(id jsonrpc.ID) {
+	if found, open := c.open.Load(id); open {
+		found.(*openRequest).isCancelled.Store(true)
+	}
 }
 
 // Write implements [sdk.Connection].
@@ -138,10 +154,14 @@ func (c *connection) Write(_ context.Context, m jsonrpc.Message) error {
 	if r, ok := m.(*jsonrpc.Response); ok {
 		if found, open := c.open.LoadAndDelete(r.ID); open {
 			defer c.pending.Add(-1)
-			if call := found.(*openCall); call != nil {
+			request := found.(*openRequest)
+			if call := request.call; call != nil {
 				call.stopWaiting()
 				call.ticket.Sent() // if the SDK has refused the call
 				defer call.ticket.Leave()
+			}
+			if request.isSessionless && request.isCancelled.Load() { // those revisions forbid an answer
+				return nil
 			}
 		}
 	}

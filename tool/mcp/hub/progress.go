@@ -33,6 +33,9 @@ func (p *progress) start(ctx context.Context, r *sdk.CallToolRequest, count bool
 	p.sent.Go(func() {
 		n := 0.0
 		for m := range queue {
+			if ctx.Err() != nil && isSessionless(r.Params.Meta) { // no message may follow a cancel
+				continue
+			}
 			n++
 			if count {
 				m.Progress = n
