@@ -152,6 +152,8 @@ type server struct {
 	progress  sync.Map           // func(*sdk.ProgressNotificationParams) for each call that runs, by its token
 	state     stateWatch
 
+	checkNames sync.Once // with the first list of tools
+
 	mu      sync.Mutex
 	conn    *connection       // nil: there is no connection
 	failure error             // why there is none

@@ -70,6 +70,8 @@ type Server struct {
 	// If it is empty, calls claim only what the other fields declare. The gateway and keywave's
 	// commands then use [ScopeMachine].
 	Scope Scope
+
+	listedNames []listedName // those in the lists of its entry
 }
 
 // DefaultCancelWait is the [Server.CancelWait] that keywave's commands use.
@@ -111,7 +113,9 @@ func ReadConfig(file string) ([]Server, error) {
 // ${workspaceFolder}, where servers start, and what paths in the entries are relative to. The path
 // file itself is not relative to dir.
 //
-// The warnings name what the entries ask for and do not get. Show them to the user.
+// The warnings name what the entries ask for and do not get. Show them to the user. A misspelled
+// name in a list such as disabledTools shows only when the server has listed its tools, so
+// [Server.Log] gets that warning.
 func ReadConfigIn(dir, file string) (servers []Server, warnings []string, err error) {
 	c, err := openConfig(dir, file)
 	if err != nil {

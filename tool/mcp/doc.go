@@ -26,8 +26,8 @@
 //
 // Servers do not say which of their calls can run at the same time, so you declare that in rules. A
 // tool without a rule runs alone. The rules for some servers are built in: see [KnownRules]. For
-// any other, add the member "keywave" to its entry in the configuration. Other MCP clients ignore
-// that member.
+// any other, add the member "keywave" to its entry in the configuration. Most other MCP clients
+// ignore that member.
 //
 //	{"mcpServers": {
 //	  "files": {"command": "npx", "args": ["-y", "@modelcontextprotocol/server-filesystem", "/home/me/src"]},
@@ -64,7 +64,8 @@
 //
 // Every list that turns tools off also accepts a tool's name in the Set, such as db__drop.
 // Wildcards can follow the two underscores, as in db__d*. Lists of allowed tools, such as
-// includeTools, do not accept that name.
+// includeTools, do not accept that name. If a name without a wildcard in an entry's lists matches none
+// of the tools that its server first lists, [Server.Log] gets a warning.
 //
 // Only the named file is read. For .mcp.json and .claude.json, so are the .claude/settings files of
 // the project and the user. So a tool stays on if it was turned off only in a client's menus, by an

@@ -169,7 +169,9 @@ func set(m *map[string]string, name, value string) {
 func (e *entry) readTools() {
 	var denied []string
 	for _, name := range []string{"excludeTools", "disabledTools", "disabled_tools"} {
-		denied = append(denied, take[[]string](e, name)...)
+		names := take[[]string](e, name)
+		denied = append(denied, names...)
+		e.noteListed(name, names, ownOrInSet)
 	}
 	var allowed []*regexp.Regexp
 	for _, name := range []string{"includeTools", "enabledTools", "enabled_tools", "tools"} {
@@ -181,6 +183,7 @@ func (e *entry) readTools() {
 				names[i], _, _ = strings.Cut(names[i], "(") // Gemini CLI ignores arguments
 			}
 			allowed = append(allowed, wildcards(names...))
+			e.noteListed(name, names, ownOnly)
 		}
 	}
 	if len(denied)+len(allowed)+len(e.switches.tools) == 0 {

@@ -30,18 +30,21 @@ type toolList struct {
 	tools   []*tool.Tool
 	origins map[string]Origin
 	size    int // as for maxDefinitions
+
+	unmatched []listedName // by any of the tools, including those that are turned off
 }
 
 // refresh reads the list of tools of the server and replaces those in the Set. After an error, the old ones stay.
 func (s *server) refresh(ctx context.Context, c *connection) error {
 	defer c.schemas.Clear()
-	list := &toolList{origins: map[string]Origin{}}
+	list := &toolList{origins: map[string]Origin{}, unmatched: slices.Clone(s.listedNames)}
 	err := c.readList(ctx, list)
 	if errors.Is(err, link.ErrEndlessList) {
 		s.Log.Warn(err.Error(), "tools", len(list.tools))
 	} else if err != nil {
 		return err
 	}
+	s.checkNames.Do(func() { s.warnOfUnmatched(list.unmatched) })
 	return s.replace(list.tools, list.origins)
 }
 
@@ -71,6 +74,7 @@ func (c *connection) readList(ctx context.Context, list *toolList) error {
 func (c *connection) addTools(list *toolList, page []*sdk.Tool) error {
 	s := c.server
 	for _, t := range page {
+		list.unmatched = slices.DeleteFunc(list.unmatched, func(n listedName) bool { return n.matches(t.Name) })
 		isNew := list.pages.Add(t.Name)
 		if !isNew || s.Offers != nil && !s.Offers(t.Name) {
 			continue
