@@ -24,7 +24,8 @@ import (
 // Call makes a call for a host that passes it on, and returns the result as the server has sent it.
 // It waits for no other call. The name is that in the Set. An error of the server is a
 // [*jsonrpc.Error]. If the server has begun a new session, the next result gets one more text at the
-// end of its content, which tells the model so.
+// end of its content, which tells the model so. A structured result also gets that text, as the member
+// "keywaveWarning", if its schema lists properties, does not describe a map, and accepts the member.
 //
 // progress can be nil. It must not block.
 func (c *Client) Call(ctx context.Context, params sdk.CallToolParams, progress func(*sdk.ProgressNotificationParams)) (json.RawMessage, error) {
@@ -44,7 +45,7 @@ func (c *Client) Call(ctx context.Context, params sdk.CallToolParams, progress f
 	if err != nil {
 		return nil, err
 	}
-	return s.withWarning(ctx, sent), nil
+	return s.withWarning(ctx, origin.Tool, sent), nil
 }
 
 // call is the body of a tool of the server.
@@ -111,7 +112,7 @@ func (s *server) send(ctx context.Context, t *sdk.Tool, params *sdk.CallToolPara
 	}
 	ctx, answer := expectAnswer(ctx)
 	defer answer.end()
-	announced := s.announced.Load()
+	announced, strayMark := s.announced.Load(), c.strays.Mark()
 	result, err := c.callTool(ctx, params)
 	order.ReportSent(ctx) // if it was cancelled before it was written
 	if response := answer.response.Load(); response != nil && response.Error == nil {
@@ -140,7 +141,7 @@ func (s *server) send(ctx context.Context, t *sdk.Tool, params *sdk.CallToolPara
 	if cause == nil && failure != nil {
 		return nil, fmt.Errorf("%w (%s)", s.lost(), failure.Cause)
 	}
-	return nil, cmp.Or(cause, s.lost())
+	return nil, c.strays.Mention(cmp.Or(cause, s.lost()), strayMark)
 }
 
 // mayChange reports whether a call can do more than read.

@@ -1,6 +1,7 @@
 package mcp
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -8,6 +9,8 @@ import (
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
+	"github.com/keywave-go/keywave/tool/internal/schema"
+	"github.com/keywave-go/keywave/tool/mcp/internal/link"
 	"github.com/keywave-go/keywave/tool/mcp/internal/unread"
 )
 
@@ -44,14 +47,13 @@ func (s *server) takeWarning(ctx context.Context) string {
 	return fmt.Sprintf(lostStateFormat, s.Name)
 }
 
-// withWarning adds the warning, if one is due, to a result that is passed on. MCP has no notes, so
-// it becomes the last part of the content.
-func (s *server) withWarning(ctx context.Context, result json.RawMessage) json.RawMessage {
+// withWarning adds the warning, if one is due, to a result of t that is passed on.
+func (s *server) withWarning(ctx context.Context, t *sdk.Tool, result json.RawMessage) json.RawMessage {
 	warning := s.takeWarning(ctx)
 	if warning == "" {
 		return result
 	}
-	extended, ok := appendText(result, warning)
+	extended, ok := addWarning(result, warning, t.OutputSchema)
 	if !ok {
 		s.state.warnAgain()
 		return result
@@ -59,8 +61,10 @@ func (s *server) withWarning(ctx context.Context, result json.RawMessage) json.R
 	return extended
 }
 
-// appendText adds a text to the content of a result. It reports false for a damaged result.
-func appendText(result json.RawMessage, text string) (extended json.RawMessage, ok bool) {
+// addWarning makes a warning the last part of a result's content, because MCP has no notes. Some
+// clients show only the structured content if there is any, so that gets it too if it can. It
+// reports false for a damaged result.
+func addWarning(result json.RawMessage, warning string, outputSchema any) (extended json.RawMessage, ok bool) {
 	var members map[string]json.RawMessage
 	err := json.Unmarshal(result, &members)
 	if err != nil || members == nil {
@@ -73,8 +77,45 @@ func appendText(result json.RawMessage, text string) (extended json.RawMessage, 
 		}
 	}
 	// A text and valid JSON can always be encoded.
-	part, _ := json.Marshal(&sdk.TextContent{Text: text})
+	part, _ := json.Marshal(&sdk.TextContent{Text: warning})
 	members["content"], _ = json.Marshal(append(content, part))
+	if structured, fits := withWarningMember(members["structuredContent"], warning, outputSchema); fits {
+		members["structuredContent"] = structured
+	}
 	extended, _ = json.Marshal(members)
 	return extended, true
+}
+
+const warningMember = "keywaveWarning"
+
+// withWarningMember returns a structured result with the warning as its last member. It reports
+// false if a client could take that member for data, or reject the result because of it.
+func withWarningMember(structured json.RawMessage, warning string, outputSchema any) (json.RawMessage, bool) {
+	var members map[string]json.RawMessage
+	_ = json.Unmarshal(structured, &members) // it stays nil for anything but an object
+	if members == nil || members[warningMember] != nil || !describesRecord(outputSchema) {
+		return nil, false
+	}
+	// The other members keep their bytes, and so their order and their digits.
+	withoutEnd := structured[:bytes.LastIndexByte(structured, '}')]
+	separator := ","
+	if len(members) == 0 {
+		separator = ""
+	}
+	extended := fmt.Appendf(nil, "%s%s%q:%s}", withoutEnd, separator, warningMember, link.Quote(warning))
+	encodedSchema, _ := json.Marshal(outputSchema) // it was decoded from JSON
+	return extended, schema.Accepts(encodedSchema, extended)
+}
+
+// describesRecord reports whether a schema names its members, and says nothing about any others.
+// Otherwise it can describe a map, which a client may save with the warning as an entry.
+func describesRecord(outputSchema any) bool {
+	keywords, _ := outputSchema.(map[string]any)
+	for _, aboutOthers := range []string{"additionalProperties", "patternProperties", "unevaluatedProperties"} {
+		if keywords[aboutOthers] != nil {
+			return false
+		}
+	}
+	properties, _ := keywords["properties"].(map[string]any)
+	return len(properties) > 0
 }

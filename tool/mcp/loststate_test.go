@@ -125,3 +125,52 @@ func TestACancelledCallLeavesTheWarningForTheNext(t *testing.T) {
 		assert.Contains(t, string(result), newSession)
 	})
 }
+
+func TestAStructuredResultGetsTheWarningUnlessThatSpoilsIt(t *testing.T) {
+	const (
+		named  = `"properties":{"z":{"type":"integer"}}`
+		record = `{"z":9007199254740993,"a":1}`
+		member = `"keywaveWarning":"[` + newSession
+	)
+	for name, c := range map[string]struct{ schema, value, want string }{
+		"a record":       {`{"type":"object",` + named + `}`, record, `{"z":9007199254740993,"a":1,` + member},
+		"an empty one":   {`{` + named + `}`, `{ }`, `{` + member},
+		"no schema":      {`null`, record, record},
+		"no properties":  {`{"type":"object","properties":{}}`, record, record},
+		"a map":          {`{` + named + `,"additionalProperties":true}`, record, record},
+		"by patterns":    {`{` + named + `,"patternProperties":{"^x":{}}}`, record, record},
+		"a flat map":     {`{` + named + `,"unevaluatedProperties":{}}`, record, record},
+		"closed":         {`{` + named + `,"additionalProperties":false}`, `{"z":1}`, `{"z":1}`},
+		"closed below":   {`{` + named + `,"allOf":[{"maxProperties":2}]}`, record, record},
+		"unknown schema": {`{` + named + `,"$ref":"other.json"}`, record, record},
+		"no object":      {`{` + named + `}`, `[{}]`, `[{}]`},
+		"name is taken":  {`{` + named + `}`, `{"keywaveWarning":"a"}`, `{"keywaveWarning":"a"}`},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			get := definition("get")
+			get["outputSchema"] = json.RawMessage(c.schema)
+			s := &script{tools: []any{get, definition("exit")}, call: func(conn *scripted, id, params json.RawMessage) {
+				if bytes.Contains(params, []byte(`"exit"`)) {
+					conn.Close()
+					return
+				}
+				conn.send(`{"jsonrpc":"2.0","id":%s,"result":{"content":[],"structuredContent":%s}}`, id, c.value)
+			}}
+			tools, client, err := start(t, mcp.Server{Name: "s", Transport: s.transport})
+			require.NoError(t, err)
+			restart := func() {
+				run(t, tools, "s__exit")
+				time.Sleep(time.Minute)
+			}
+			value := run(t, tools, "s__get")
+			restart()
+			result, err := client.Call(t.Context(), sdk.CallToolParams{Name: "s__get"}, nil)
+			require.NoError(t, err)
+			assert.Regexp(t, `^{"content":\[{"type":"text","text":"\[`+newSession, string(result), name)
+			assert.Contains(t, string(result), `"structuredContent":`+c.want, name)
+
+			restart()
+			assert.Equal(t, value, run(t, tools, "s__get"), "%s: a tool of the Set has a note instead", name)
+		})
+	}
+}

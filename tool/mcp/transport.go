@@ -33,6 +33,11 @@ func (c *connection) openTransport() (_ sdk.Transport, err error) {
 		return nil, err
 	}
 	reader := link.Reader{Peer: link.TheServer, Limit: link.MaxDecoded, Warn: s.logProblem}
+	if c.remote != nil { // it reads the server's messages first
+		c.strays = c.remote.Strays()
+	} else {
+		reader.Strays = c.strays
+	}
 	end := func(error) { _ = lines.End() }
 	return &link.Transport{In: lines, Out: lines, Reader: reader, Close: end}, nil
 }

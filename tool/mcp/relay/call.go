@@ -67,7 +67,7 @@ func (r *relay) sendInTurn(ctx context.Context, q *request, m link.Message) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.stopWaiting(q)
-		q.sent = r.isOpen(q)
+		q.sent, q.strayMark = r.isOpen(q), r.strays.Mark()
 		return q.sent
 	})
 	q.call.ticket.Sent()

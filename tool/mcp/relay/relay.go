@@ -37,6 +37,7 @@ type relay struct {
 	toClient, toServer *outbox
 	tasks              sync.WaitGroup // calls, and responses that are not queued yet
 	progress           chan struct{}  // a request was sent or closed
+	strays             link.Strays
 
 	mu        sync.Mutex
 	ended     bool
@@ -77,7 +78,9 @@ func (r *relay) run(parent context.Context, in io.Reader, out io.Writer) (err er
 	}()
 	var reader sync.WaitGroup
 	reader.Go(func() {
-		if err := r.reader(link.TheServer, r.toServer).Each(r.server, r.fromServer); err != nil {
+		fromServer := r.reader(link.TheServer, r.toServer)
+		fromServer.Strays = &r.strays
+		if err := fromServer.Each(r.server, r.fromServer); err != nil {
 			stop(fmt.Errorf("read from the server: %w", err))
 		}
 		stop(io.EOF)

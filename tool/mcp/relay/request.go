@@ -16,6 +16,7 @@ type request struct {
 	id, method string
 	call       *call // nil for other methods
 	sent       bool
+	strayMark  int  // of relay.strays, when it was sent
 	unwanted   bool // the client expects no response any more
 	size       int  // of a call, while it waits
 	timer      *time.Timer
@@ -41,7 +42,7 @@ func (r *relay) open(m link.Message) *link.Failure {
 	case m.IsCall() && r.waiting+len(m.Line) > link.MaxWaiting:
 		return link.TooMuchWaiting()
 	}
-	q := &request{id: m.ID, method: m.Method, sent: !m.IsCall()}
+	q := &request{id: m.ID, method: m.Method, sent: !m.IsCall(), strayMark: r.strays.Mark()}
 	r.requests[m.ID] = q
 	if m.IsCall() {
 		r.startCall(q, m)
@@ -107,6 +108,7 @@ func (r *relay) refuse(q *request, cause error) {
 		failure := link.Failure{Outcome: link.NotRun, Cause: cause.Error()}
 		if q.sent {
 			failure.Outcome = link.Unknown
+			failure.Cause = r.strays.Mention(cause, q.strayMark).Error()
 		}
 		r.tasks.Go(func() { r.toClient.put(failure.Line(q.id), nil) })
 	}

@@ -46,6 +46,7 @@ type Remote struct {
 	client  *http.Client
 	ctx     context.Context
 	stop    context.CancelFunc
+	strays  Strays
 
 	session  atomic.Pointer[session]
 	renewing sync.Mutex // is held while the session is checked or replaced
@@ -63,6 +64,7 @@ func Dial(address Address) (*Remote, error) {
 	}
 	r := &Remote{address: address, url: u, client: newClient()}
 	r.pending, r.schemas = map[string]*exchange{}, map[string]jsontext.Value{}
+	r.strays.redact = r.quotable
 	r.PipeReader, r.out = io.Pipe()
 	r.ctx, r.stop = context.WithCancel(context.Background())
 	r.session.Store(r.newSession())
@@ -109,6 +111,9 @@ func (r *Remote) End() error {
 	return nil
 }
 
+// Strays returns the errors without an id that the server has sent.
+func (r *Remote) Strays() *Strays { return &r.strays }
+
 func (r *Remote) exchangeOf(id string) *exchange {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -117,7 +122,7 @@ func (r *Remote) exchangeOf(id string) *exchange {
 
 // receive passes on a body, or the data of an event.
 func (r *Remote) receive(data frame) {
-	reader := Reader{Peer: TheServer, Warn: r.address.Warn}
+	reader := Reader{Peer: TheServer, Warn: r.address.Warn, Strays: &r.strays}
 	reader.Reply = func(line []byte) { _, _ = r.Write(line) }
 	packet, usable := reader.check(asLine(data))
 	if !usable {

@@ -93,6 +93,7 @@ func (x *exchange) isAnswered() bool {
 
 // run delivers a line of the client, and sees that each request gets a response.
 func (x *exchange) run() {
+	strayMark := x.remote.strays.Mark()
 	failure := x.deliver()
 	if failure != nil && failure.answer != nil {
 		x.remote.receive(frame{data: failure.answer.Line})
@@ -100,6 +101,10 @@ func (x *exchange) run() {
 	open := x.finish()
 	if failure == nil || x.isAnswered() || x.ctx.Err() != nil {
 		return
+	}
+	quotesBody := failure.Status != 0
+	if failure.Outcome == Unknown && !quotesBody {
+		failure.Cause = x.remote.strays.Mention(errors.New(failure.Cause), strayMark).Error()
 	}
 	x.remote.address.Warn(failure.Error())
 	for _, id := range open {

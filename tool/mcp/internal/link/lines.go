@@ -82,6 +82,8 @@ type Reader struct {
 	Warn  func(problem string) // is called for each such line
 	Reply func(line []byte)    // sends an error to the peer
 	Other func(line []byte)    // gets the other lines of a server; it can be nil
+
+	Strays *Strays // gets the errors without an id; it can be nil
 }
 
 // Each visits the packets, which the visitor may keep, until the input ends or it returns false.
@@ -109,6 +111,9 @@ func (r Reader) check(line frame) (Packet, bool) {
 	}
 	packet, bad := line.parse()
 	if bad == nil {
+		if r.Strays != nil {
+			r.Strays.note(packet)
+		}
 		return packet, true
 	}
 	if unfinished && bad.isResponse() { // the peer has died while it wrote, which says more

@@ -1,0 +1,28 @@
+package relay
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestAnErrorWithoutAnIDIsQuotedWhenTheServerEnds(t *testing.T) {
+	inWorld(t, noRules(), func(w *world) {
+		stray := func(text string) string { return `{"jsonrpc":"2.0","id":null,"error":{"message":"` + text + `"}}` }
+		w.client.say(toolCall(1, "a"), toolCall(2, "b"))
+		w.serverGets(toolCall(1, "a"))
+		w.server.say(stray("earlier"), answer(1))
+		w.serverGets(toolCall(2, "b"))
+		w.client.say(ask(3, "ping"))
+		w.serverGets(ask(3, "ping"))
+		w.server.say(stray("the shelf is full"))
+		assert.Len(w, w.client.got(), 3, "the errors are passed on too")
+
+		w.server.End()
+		got := strings.Join(w.client.got(), "\n")
+		assert.Regexp(w, `"id":2,.*may have had an effect.*the shelf is full`, got)
+		assert.Regexp(w, `"id":3,.*the shelf is full`, got)
+		assert.NotContains(w, got, "earlier")
+	})
+}
