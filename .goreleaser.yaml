@@ -33,6 +33,7 @@ archives:
       - {src: .dist/THIRD_PARTY_LICENSES, strip_parent: true}
       - {src: .dist/README, dst: README.md}
       - {src: .dist/MCP, dst: MCP.md}
+      - {src: .dist/CLIENTS, dst: CLIENTS.md}
 
 snapshot:
   version_template: '{{ .Version }}-snapshot'
