@@ -91,9 +91,9 @@
 // for them. If a server counts far fewer tokens than were sent, the log gets a [session.Warned]
 // event.
 //
-// The signed reasoning that package openai sends back to LiteLLM takes up room as far as the
-// server's counts show, also for a new agent of the same log. It is left out with its step, and
-// recent results keep half of the room. If the server reports no usage, it is taken to need no room.
+// Signed reasoning that package openai sends back to LiteLLM counts toward the window only as far as
+// the server's usage shows, which a new agent takes from the log. If the server reports no usage, it
+// is not counted. A cut removes it with its step, and keeps half of the room for recent results.
 //
 // A Window also reserves room for the answer. Without one, a server may cut off an answer when the
 // model's context is full. That looks like any other limit on the output, and can end the turn with
