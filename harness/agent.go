@@ -169,9 +169,12 @@ func (a *Agent) Ask(ctx context.Context, text string, attachments ...tool.Block)
 	return a.run(ctx, message)
 }
 
-// Continue begins a turn without a new message. It is for a turn that has failed, or was interrupted or stopped. If the model has answered
-// already, Continue returns that answer, with [ErrCutOff] if it was cut off. To get the rest of it, ask for it.
-// While a turn is paused, Continue changes nothing and returns [tool.ErrPending].
+// Continue begins a turn without a new message. It is for a turn that has failed, or was interrupted
+// or stopped. If the model has answered already, Continue returns that answer, with [ErrCutOff] if it
+// was cut off. To get the rest of it, ask for it.
+//
+// While a turn is paused, Continue changes nothing and returns [tool.ErrPending]. If a person stops
+// the turn for which Continue waits, and no message is left to deliver, it returns [ErrStopped].
 func (a *Agent) Continue(ctx context.Context) (answer string, err error) {
 	if a.stepOf(ctx) != nil {
 		return "", errOwnCall
@@ -245,7 +248,9 @@ func (a *Agent) SetLimit(n int) {
 
 // Cancel cancels the current turn, if there is one. Calls that have not started do not run, and [Agent.Ask] returns the cause.
 // Messages that no request has delivered wait for the next turn. A nil cause is [context.Canceled]. A turn begins with its first
-// request: before that, only the context of Ask cancels it. For a stop button, pass [ErrStopped].
+// request: before that, only the context of Ask cancels it.
+//
+// For a stop button, pass [ErrStopped]. Cancel then returns when the log has saved the stop.
 //
 // Cancel also ends a paused turn: its questions are closed, and its postponed calls do not run. If
 // that could not be saved, the next [session.Log.Sync] or Close returns the error.
@@ -255,11 +260,15 @@ func (a *Agent) Cancel(cause error) {
 	if a.turn != nil {
 		a.turn.stopped = true
 		a.turn.cancel(cause)
+		if errors.Is(cause, ErrStopped) {
+			a.recordEarlierCancel()
+		}
 	} else {
 		wasPaused = a.cancelPaused(cmp.Or(cause, context.Canceled))
 	}
 	a.mu.Unlock()
 	if !wasPaused {
+		a.saveStop(cause)
 		return
 	}
 	// If the agent is busy, the next turn or the next New ends the cancelled one.

@@ -15,6 +15,10 @@ import (
 // stopped: see [session.View.Messages]. If no message is waiting, [Agent.Continue] resumes the task
 // instead. A sub-agent that is cancelled through its context marks its own log in the same way.
 //
+// Only the context reaches an Ask before its first request, and only Cancel reaches a paused turn, so
+// a stop button should use both. Neither reaches another Ask that waits for its turn with a context
+// of its own. Its message counts as the next task, unless a Steer or Note has come after it.
+//
 // Use another cause for a shutdown or a timeout, which say nothing about the person's wishes. A model
 // can still return to a stopped task, so require approval for changes that must not follow a stop.
 var ErrStopped = errors.New("the user has stopped the task")
@@ -43,11 +47,43 @@ func (t *turn) recordCancel() {
 	})
 }
 
-// recordEarlierCancel is called with the lock of the agent held, before a message enters the log.
-// Another goroutine records a cancel, so the message could overtake it and count as stopped too.
+// recordEarlierCancel is called with the lock of the agent held, before whatever must follow a
+// cancel. Another goroutine records that, so a new message could overtake it and count as stopped.
 func (a *Agent) recordEarlierCancel() {
 	isCancelled := a.turn != nil && a.turn.ctx.Err() != nil
 	if isCancelled && !a.paused() { // until its answers are taken, a turn keeps its questions
 		a.turn.recordCancel()
 	}
+}
+
+// saveStop saves the mark of a stop at once. The end of the turn would save it only after the calls
+// have returned, and a crash before that would lose it.
+func (a *Agent) saveStop(cause error) {
+	if errors.Is(cause, ErrStopped) {
+		_ = a.log.Sync() // if it fails, so does the next event
+	}
+}
+
+// lastStop returns the place of the last turn if a person has stopped it, and otherwise "".
+func (a *Agent) lastStop() (at string) {
+	a.log.View(func(v *session.View) {
+		if n := len(v.Turns); n > 0 && v.Turns[n-1].Stopped {
+			at = v.Turns[n-1].At
+		}
+	})
+	return at
+}
+
+// undoesStop reports whether a turn without a message of its own would resume a task that was
+// stopped since earlierStop. Whoever has asked for that turn cannot have known of the stop.
+func (a *Agent) undoesStop(earlierStop string) bool {
+	stop := a.lastStop()
+	if stop == "" || stop == earlierStop {
+		return false
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	hasMessage := false
+	a.log.View(func(v *session.View) { hasMessage = a.hasUndelivered(v) })
+	return !hasMessage
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/internal/stopnote"
 	"github.com/keywave-go/keywave/harness/session"
@@ -128,6 +129,10 @@ func TestWhatTheModelReadsAfterAStop(t *testing.T) {
 		"the host's note": {func(h *stopHost) { h.stop("A"); h.note("1"); h.note(stopNote) }, "A 1 NOTE | STOPPED | B"},
 		"its note alone":  {func(h *stopHost) { h.stop("A"); h.note(stopNote); h.resume() }, "A NOTE | ok | B"},
 		"no mark":         {func(h *stopHost) { h.cancel("A", errStop); h.note(stopNote) }, "A NOTE B"},
+		"a quote of it": {func(h *stopHost) {
+			h.stop("A")
+			h.with(func(a *harness.Agent) { _ = a.Note(stopNote, tool.Block{Text: "1"}) })
+		}, "A NOTE | STOPPED | NOTE 1 B"},
 		"a blank message": {func(h *stopHost) {
 			h.stop("A")
 			h.with(func(a *harness.Agent) { _, _ = a.Ask(h.Context(), "", tool.Block{Text: " "}) })
@@ -170,11 +175,12 @@ func TestATaskThatHasWaitedForTheStoppedOneIsNew(t *testing.T) {
 func TestWhatIsToldRightAfterAStopIsNotStopped(t *testing.T) {
 	for range 50 { // the goroutine that records the cancel can come first or last
 		h := newStopHost(t)
+		ctx, stop := context.WithCancelCause(t.Context())
 		h.during = func(a *harness.Agent) {
-			a.Cancel(harness.ErrStopped)
+			stop(harness.ErrStopped)
 			require.NoError(t, a.Note("1"))
 		}
-		require.ErrorIs(t, h.ask("A"), harness.ErrStopped)
+		h.with(func(a *harness.Agent) { _, _ = a.Ask(ctx, "A") })
 		require.NoError(t, h.ask("B"))
 		require.Equal(t, "A NOTE | STOPPED | 1 B", h.read)
 	}
@@ -199,18 +205,60 @@ func TestAStopJustBeforeTheFirstRequestIsMarked(t *testing.T) {
 	}
 }
 
-func TestAStopOutlastsACrash(t *testing.T) {
-	h := newStopHost(t)
-	h.store.fail = func(record string) error {
-		if strings.Contains(record, `"type":"ended"`) {
-			return errors.New("killed")
-		}
-		return nil
+func TestAStopOutlastsACrashRightAfterIt(t *testing.T) {
+	for _, byContext := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, stop := context.WithCancelCause(t.Context())
+			defer stop(nil)
+			h, afterCrash := newStopHost(t), newStopHost(t)
+			h.during = func(a *harness.Agent) {
+				if byContext {
+					stop(harness.ErrStopped)
+					synctest.Wait()
+				} else {
+					a.Cancel(harness.ErrStopped)
+				}
+				for record := range h.store.Records(0) {
+					afterCrash.store.all = append(afterCrash.store.all, record)
+				}
+			}
+			h.with(func(a *harness.Agent) { _, _ = a.Ask(ctx, "A") })
+			require.NoError(t, afterCrash.ask("B"))
+			assert.Equal(t, "A NOTE | STOPPED | B", afterCrash.read)
+		})
 	}
-	h.stop("A")
-	h.store.fail = nil
-	require.NoError(t, h.ask("B"))
-	assert.Equal(t, "A NOTE | STOPPED | B", h.read)
+}
+
+func TestAContinueThatHasWaitedDoesNotUndoAStop(t *testing.T) {
+	for name, c := range map[string]struct {
+		cause, want error
+		report      string
+		read        string
+	}{
+		"a stop":     {harness.ErrStopped, harness.ErrStopped, "", "A NOTE | STOPPED | B"},
+		"a report":   {harness.ErrStopped, nil, "Built.", "A NOTE | STOPPED | Built. | ok | B"},
+		"a shutdown": {context.Canceled, nil, "", "A | ok | B"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			h := newStopHost(t)
+			h.with(func(a *harness.Agent) {
+				continued := make(chan error)
+				h.during = func(*harness.Agent) {
+					go func() {
+						_ = a.Note(c.report) // it refuses an empty one
+						_, err := a.Continue(t.Context())
+						continued <- err
+					}()
+					synctest.Wait()
+					a.Cancel(c.cause)
+				}
+				_, _ = a.Ask(t.Context(), "A")
+				assert.Equal(t, c.want, <-continued, name)
+			})
+			require.NoError(t, h.ask("B"))
+			assert.Equal(t, c.read, h.read, name)
+		})
+	}
 }
 
 func TestAStopOutlastsACut(t *testing.T) {
@@ -268,4 +316,32 @@ func TestAStoredStopIsStillTold(t *testing.T) {
 	_, err = agent.Ask(t.Context(), "List.")
 	require.NoError(t, err)
 	assert.Equal(t, "Remove. All of it. NOTE | STOPPED | Built. List.", brief(model.requests[0].Messages))
+}
+
+func TestANoteClosesNoQuestionOfACancelledAnswer(t *testing.T) {
+	h := newStopHost(t)
+	h.replies = []session.Message{calls("pay")}
+	require.ErrorIs(t, h.ask("A"), tool.ErrPending)
+	var questions []session.Question
+	list := func() {
+		log := openLog(t, h.store)
+		defer log.Close()
+		log.View(func(v *session.View) { questions = v.Questions() })
+	}
+	list()
+
+	ctx, stop := context.WithCancelCause(t.Context())
+	var agent *harness.Agent
+	h.config.Options = []exec.Option{exec.Tenant(func(context.Context) (string, error) { // before the answers are taken
+		stop(harness.ErrStopped)
+		return "", errors.Join(agent.Note("Built."), ctx.Err())
+	})}
+	h.config.Domain = exec.NewDomain()
+	h.with(func(a *harness.Agent) {
+		agent = a
+		_, err := a.Answer(ctx, questions[0].ID, tool.Answer{Allow: true})
+		require.ErrorIs(t, err, harness.ErrStopped)
+	})
+	list()
+	assert.Len(t, questions, 1)
 }

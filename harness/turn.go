@@ -86,6 +86,7 @@ type turn struct {
 
 // run runs a turn that delivers a message. 0 is none.
 func (a *Agent) run(ctx context.Context, message uint64) (answer string, err error) {
+	earlierStop := a.lastStop()
 	if a.turns.Acquire(ctx, 1) == nil {
 		defer a.turns.Release(1)
 	}
@@ -95,6 +96,9 @@ func (a *Agent) run(ctx context.Context, message uint64) (answer string, err err
 	if message == 0 {
 		if a.paused() {
 			return "", errPaused
+		}
+		if a.undoesStop(earlierStop) {
+			return "", ErrStopped
 		}
 		m, err := a.answered()
 		if err != nil {
@@ -128,7 +132,12 @@ func (a *Agent) newTurn(ctx context.Context) *turn {
 }
 
 // watchForCancel lets a cancel of the turn reach the log as soon as it comes.
-func (t *turn) watchForCancel() { t.stopWatching = context.AfterFunc(t.ctx, t.recordCancel) }
+func (t *turn) watchForCancel() {
+	t.stopWatching = context.AfterFunc(t.ctx, func() {
+		t.recordCancel()
+		t.saveStop(context.Cause(t.ctx))
+	})
+}
 
 func (t *turn) leave() {
 	t.stopWatching() // the cancel below only releases the context
@@ -196,7 +205,7 @@ func (a *Agent) answered() (answer *session.Message, err error) {
 		messages := v.Messages()
 		n := len(messages)
 		switch {
-		case slices.ContainsFunc(v.Pending, func(m *session.UserMessage) bool { return !a.asked[m.Seq] }):
+		case a.hasUndelivered(v):
 		case n == 0:
 			err = errNothing
 		case messages[n-1].Role == session.RoleAssistant:
@@ -204,6 +213,12 @@ func (a *Agent) answered() (answer *session.Message, err error) {
 		}
 	})
 	return answer, err
+}
+
+// hasUndelivered reports whether a message waits for the next request, and not for a turn of its own.
+// It is called with the lock of the agent held.
+func (a *Agent) hasUndelivered(v *session.View) bool {
+	return slices.ContainsFunc(v.Pending, func(m *session.UserMessage) bool { return !a.asked[m.Seq] })
 }
 
 // cutOff returns an error if an answer was cut off.
