@@ -51,6 +51,8 @@ func TestNullIsAcceptedWhereASchemaIsNullable(t *testing.T) {
 		"oneOf":            {`"oneOf":[` + byA + `,` + byB + `]`, `{"a":null}`, true},
 		"contains":         {v(`{"contains":` + nullableText + `}`), `{"v":[1,null]}`, true},
 		"oneOf with null":  {v(`{"oneOf":[` + nullableText + `,{"type":"null"}]}`), `{"v":null}`, true},
+		"oneOf, twice":     {v(`{"oneOf":[` + nullableText + `,{"type":"integer","nullable":true}]}`), `{"v":null}`, true},
+		"oneOf, never":     {v(`{"oneOf":[{"type":"string"},{"type":"integer"}],"nullable":false}`), `{"v":null}`, false},
 		"not":              {v(`{"not":` + nullableText + `}`), `{"v":null}`, true},
 		"if":               {`"if":{` + v(nullableText) + `},"then":{"required":["w"]}`, `{"v":null}`, true},
 		"false":            {v(`{"type":"string","nullable":false}`), `{"v":null}`, false},
@@ -76,4 +78,9 @@ func TestNullableChangesNoWordsOfOtherMistakes(t *testing.T) {
 		assert.Equal(t, echoed(t, plain, arguments), echoed(t, keywords(nullableText), arguments))
 	}
 	assert.Contains(t, echoed(t, keywords(nullableText), `{"n":-1,"s":null}`), "done.\n- /n: minimum: got -1, want 0\nThe arguments")
+}
+
+func TestANullThatStaysRefusedIsNamed(t *testing.T) {
+	keywords := `"allOf":[{"properties":{"s":` + nullableText + `}}],"unevaluatedProperties":false`
+	assert.Contains(t, echoed(t, keywords, `{"s":null}`), "/s: got null, want string")
 }

@@ -2,6 +2,7 @@ package schema
 
 import (
 	"net/url"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,8 +25,12 @@ func (n nullableSchema) excuse(e *jsonschema.ValidationError, arguments any) boo
 	if n.root == nil {
 		return false
 	}
-	if n.isNullableAt(e.SchemaURL) && valueAt(arguments, e.InstanceLocation) == nil {
+	isAboutNull := valueAt(arguments, e.InstanceLocation) == nil
+	if isAboutNull && n.isNullableAt(e.SchemaURL) {
 		return true
+	}
+	if slices.ContainsFunc(e.Causes, isUnevaluated) {
+		return false
 	}
 	before := len(e.Causes)
 	e.Causes = slices.DeleteFunc(e.Causes, func(cause *jsonschema.ValidationError) bool {
@@ -38,9 +43,16 @@ func (n nullableSchema) excuse(e *jsonschema.ValidationError, arguments any) boo
 	case *kind.AnyOf, *kind.Contains:
 		return excused > 0
 	case *kind.OneOf:
-		return excused == 1
+		return excused == 1 || (isAboutNull && excused > 0) // each alternative can allow null
 	}
 	return false
+}
+
+// isUnevaluated reports whether an error objects to a value that no valid part of the schema covers.
+// A null can be why a part is not valid, so the model needs the error about that null too.
+func isUnevaluated(e *jsonschema.ValidationError) bool {
+	keyword := path.Base(e.SchemaURL)
+	return keyword == "unevaluatedProperties" || keyword == "unevaluatedItems"
 }
 
 func (n nullableSchema) isNullableAt(location string) bool {
@@ -49,13 +61,13 @@ func (n nullableSchema) isNullableAt(location string) bool {
 	if !isOurs || err != nil {
 		return false
 	}
-	path := slices.Collect(jsontext.Pointer(pointer).Tokens())
-	return as[Shape](valueAt(n.root, path))["nullable"] == true
+	names := slices.Collect(jsontext.Pointer(pointer).Tokens())
+	return as[Shape](valueAt(n.root, names))["nullable"] == true
 }
 
 // valueAt returns the part of a JSON value at a path that the validator has reported.
-func valueAt(value any, path []string) any {
-	for _, name := range path {
+func valueAt(value any, names []string) any {
+	for _, name := range names {
 		elements, isArray := value.([]any)
 		if !isArray {
 			value = as[map[string]any](value)[name]
