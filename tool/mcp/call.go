@@ -24,8 +24,8 @@ import (
 // Call makes a call for a host that passes it on, and returns the result as the server has sent it.
 // It waits for no other call. The name is that in the Set. An error of the server is a
 // [*jsonrpc.Error]. If the server has begun a new session, the next result gets one more text at the
-// end of its content, which tells the model so. A structured result also gets that text, as the member
-// "keywaveWarning", if its schema lists properties, does not describe a map, and accepts the member.
+// end of its content, which tells the model so. A structured result also gets that text, as the
+// member "keywaveWarning", if its schema lists properties, cannot describe a map, and accepts it.
 //
 // progress can be nil. It must not block.
 func (c *Client) Call(ctx context.Context, params sdk.CallToolParams, progress func(*sdk.ProgressNotificationParams)) (json.RawMessage, error) {

@@ -152,7 +152,7 @@ type server struct {
 	progress  sync.Map           // func(*sdk.ProgressNotificationParams) for each call that runs, by its token
 	state     stateWatch
 
-	checkNames sync.Once // with the first list of tools
+	checkNames sync.Once // with the first list that has tools
 
 	mu      sync.Mutex
 	conn    *connection       // nil: there is no connection

@@ -64,8 +64,8 @@
 //
 // Every list that turns tools off also accepts a tool's name in the Set, such as db__drop.
 // Wildcards can follow the two underscores, as in db__d*. Lists of allowed tools, such as
-// includeTools, do not accept that name. If a name without a wildcard in an entry's lists matches none
-// of the tools that its server first lists, [Server.Log] gets a warning.
+// includeTools, do not accept that name. If a name without a wildcard in an entry's lists matches
+// none of the tools that its server first lists, [Server.Log] gets a warning.
 //
 // Only the named file is read. For .mcp.json and .claude.json, so are the .claude/settings files of
 // the project and the user. So a tool stays on if it was turned off only in a client's menus, by an
@@ -99,6 +99,9 @@
 // replaces a result must keep them. There is no note if you continue a conversation with a new
 // Client, or if a server over HTTP has no sessions. If several conversations share a Client, only
 // the one that gets that first result is warned.
+//
+// An error without the ID of its request ends no call. If a call then gets no answer, its error
+// quotes what the server has sent, unless the server has a [Server.Transport].
 //
 // If a server answers input_required, the Client repeats the call. If a server's list of tools does
 // not end, the Client stops after ten pages without a new tool, or at the limit on tools. It uses

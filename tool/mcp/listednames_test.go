@@ -1,7 +1,9 @@
 package mcp_test
 
 import (
+	"context"
 	"encoding/json"
+	"io"
 	"log/slog"
 	"regexp"
 	"strings"
@@ -9,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -34,12 +37,22 @@ func TestANameThatMatchesNoToolIsReportedOnce(t *testing.T) {
 			s.list = func() any {
 				listings++
 				if listings == 1 {
-					return nil // an error, which says nothing about the names
+					return []any{} // which says nothing about the names
 				}
 				return []any{definition("read"), definition("drop")}
 			}
-			servers[0].Transport, servers[0].Log = s.transport, slog.New(slog.NewTextHandler(&log, nil))
-			tools, client, _ := start(t, servers...)
+			servers[0].Log = slog.New(slog.NewTextHandler(&log, nil))
+			var first io.Closer
+			servers[0].Transport = func(ctx context.Context) (sdk.Transport, error) {
+				transport, err := s.transport(ctx)
+				if first == nil {
+					first = transport.(*sdk.IOTransport).Reader
+				}
+				return transport, err
+			}
+			tools, client, err := start(t, servers...)
+			require.NoError(t, err)
+			require.NoError(t, first.Close())
 			time.Sleep(time.Minute)
 			require.Contains(t, run(t, tools, "db__read"), "was lost", "the server has started")
 			time.Sleep(time.Minute)

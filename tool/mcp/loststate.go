@@ -5,6 +5,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"sync/atomic"
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
@@ -93,7 +95,9 @@ const warningMember = "keywaveWarning"
 func withWarningMember(structured json.RawMessage, warning string, outputSchema any) (json.RawMessage, bool) {
 	var members map[string]json.RawMessage
 	_ = json.Unmarshal(structured, &members) // it stays nil for anything but an object
-	if members == nil || members[warningMember] != nil || !describesRecord(outputSchema) {
+	keywords, _ := outputSchema.(map[string]any)
+	properties, _ := keywords["properties"].(map[string]any)
+	if members == nil || len(properties) == 0 || mayDescribeMap(keywords) {
 		return nil, false
 	}
 	// The other members keep their bytes, and so their order and their digits.
@@ -103,19 +107,38 @@ func withWarningMember(structured json.RawMessage, warning string, outputSchema 
 		separator = ""
 	}
 	extended := fmt.Appendf(nil, "%s%s%q:%s}", withoutEnd, separator, warningMember, link.Quote(warning))
-	encodedSchema, _ := json.Marshal(outputSchema) // it was decoded from JSON
-	return extended, schema.Accepts(encodedSchema, extended)
+	// This also refuses an object that had the member already, because its name is then repeated.
+	return extended, schema.Accepts(withoutMemberSchemas(keywords, properties), extended)
 }
 
-// describesRecord reports whether a schema names its members, and says nothing about any others.
-// Otherwise it can describe a map, which a client may save with the warning as an entry.
-func describesRecord(outputSchema any) bool {
-	keywords, _ := outputSchema.(map[string]any)
-	for _, aboutOthers := range []string{"additionalProperties", "patternProperties", "unevaluatedProperties"} {
-		if keywords[aboutOthers] != nil {
-			return false
+// mayDescribeMap reports whether a schema can say something about members that it does not name. A
+// client may save such a map with the warning as an entry.
+func mayDescribeMap(part any) bool {
+	keywords, _ := part.(map[string]any)
+	for name, value := range keywords {
+		switch name {
+		case "additionalProperties", "patternProperties", "unevaluatedProperties", "propertyNames", "$ref":
+			return true
+		case "allOf", "anyOf", "oneOf":
+			parts, _ := value.([]any)
+			if slices.ContainsFunc(parts, mayDescribeMap) {
+				return true
+			}
 		}
 	}
-	properties, _ := keywords["properties"].(map[string]any)
-	return len(properties) > 0
+	return false
+}
+
+// withoutMemberSchemas returns a schema that allows any value for the server's own members. They do
+// not decide about one more, and can have patterns that Go cannot compile, as pydantic's decimals do.
+func withoutMemberSchemas(keywords, properties map[string]any) json.RawMessage {
+	top := maps.Clone(keywords)
+	delete(top, "$defs")
+	delete(top, "definitions")
+	delete(top, "properties")
+	if declared, found := properties[warningMember]; found {
+		top["properties"] = map[string]any{warningMember: declared}
+	}
+	encoded, _ := json.Marshal(top) // it was decoded from JSON
+	return encoded
 }

@@ -142,9 +142,15 @@ func TestAStructuredResultGetsTheWarningUnlessThatSpoilsIt(t *testing.T) {
 		"a flat map":     {`{` + named + `,"unevaluatedProperties":{}}`, record, record},
 		"closed":         {`{` + named + `,"additionalProperties":false}`, `{"z":1}`, `{"z":1}`},
 		"closed below":   {`{` + named + `,"allOf":[{"maxProperties":2}]}`, record, record},
-		"unknown schema": {`{` + named + `,"$ref":"other.json"}`, record, record},
+		"unknown schema": {`{` + named + `,"$schema":"urn:unknown"}`, record, record},
+		"a map below":    {`{` + named + `,"anyOf":[{"additionalProperties":{}}]}`, record, record},
+		"by its keys":    {`{` + named + `,"propertyNames":{"type":"string"}}`, record, record},
+		"referred to":    {`{` + named + `,"$ref":"#/x","x":{"additionalProperties":{}}}`, record, record},
+		"declared":       {`{"properties":{"keywaveWarning":{"type":"integer"}}}`, record, record},
+		"variants":       {`{` + named + `,"oneOf":[{"required":["a"]}]}`, record, `{"z":9007199254740993,"a":1,` + member},
+		"a decimal":      {`{"properties":{"p":{"pattern":"^(?!x)"}},"$defs":{"D":{"pattern":"(?!x)"}}}`, `{"p":"1"}`, `{"p":"1",` + member},
 		"no object":      {`{` + named + `}`, `[{}]`, `[{}]`},
-		"name is taken":  {`{` + named + `}`, `{"keywaveWarning":"a"}`, `{"keywaveWarning":"a"}`},
+		"name is taken":  {`{` + named + `}`, `{"keywaveWarning":"a"}`, `{"keywaveWarning":"a"}}`},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			get := definition("get")

@@ -40,9 +40,10 @@ func TestAnErrorWithoutAnIDIsQuotedOnceOverHTTP(t *testing.T) {
 		fmt.Fprintf(w, "data: %s\n\n", strayError)
 	}
 	for name, fail := range map[string]http.HandlerFunc{
-		"stream": stream,
-		"body":   func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, strayError) },
-		"status": func(w http.ResponseWriter, _ *http.Request) { http.Error(w, strayError, 500) },
+		"stream":    stream,
+		"body":      func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, strayError) },
+		"long body": func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, strings.Repeat(" ", 200), strayError) },
+		"status":    func(w http.ResponseWriter, _ *http.Request) { http.Error(w, strayError, 500) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			calls := make(chan http.HandlerFunc, 2)

@@ -31,7 +31,9 @@ type toolList struct {
 	origins map[string]Origin
 	size    int // as for maxDefinitions
 
-	unmatched []listedName // by any of the tools, including those that are turned off
+	// These also count the tools that are turned off.
+	hasAny    bool
+	unmatched []listedName
 }
 
 // refresh reads the list of tools of the server and replaces those in the Set. After an error, the old ones stay.
@@ -44,7 +46,9 @@ func (s *server) refresh(ctx context.Context, c *connection) error {
 	} else if err != nil {
 		return err
 	}
-	s.checkNames.Do(func() { s.warnOfUnmatched(list.unmatched) })
+	if list.hasAny { // some servers list nothing until they are ready
+		s.checkNames.Do(func() { s.warnOfUnmatched(list.unmatched) })
+	}
 	return s.replace(list.tools, list.origins)
 }
 
@@ -74,6 +78,7 @@ func (c *connection) readList(ctx context.Context, list *toolList) error {
 func (c *connection) addTools(list *toolList, page []*sdk.Tool) error {
 	s := c.server
 	for _, t := range page {
+		list.hasAny = true
 		list.unmatched = slices.DeleteFunc(list.unmatched, func(n listedName) bool { return n.matches(t.Name) })
 		isNew := list.pages.Add(t.Name)
 		if !isNew || s.Offers != nil && !s.Offers(t.Name) {

@@ -102,10 +102,7 @@ func (x *exchange) run() {
 	if failure == nil || x.isAnswered() || x.ctx.Err() != nil {
 		return
 	}
-	quotesBody := failure.Status != 0
-	if failure.Outcome == Unknown && !quotesBody {
-		failure.Cause = x.remote.strays.Mention(errors.New(failure.Cause), strayMark).Error()
-	}
+	failure.Cause = x.remote.strays.Mention(errors.New(failure.Cause), strayMark).Error()
 	x.remote.address.Warn(failure.Error())
 	for _, id := range open {
 		_, _ = x.remote.out.Write(failure.Line(id))

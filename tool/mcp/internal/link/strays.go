@@ -1,9 +1,9 @@
 package link
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 )
@@ -21,8 +21,13 @@ type Strays struct {
 	redact func(text []byte) string // can be nil
 
 	mu     sync.Mutex
-	count  int      // of all so far
-	latest []string // quoted
+	count  int     // of all so far
+	latest []stray // with different texts
+}
+
+type stray struct {
+	number int // counts from 1
+	text   string
 }
 
 func (s *Strays) note(packet Packet) {
@@ -34,21 +39,31 @@ func (s *Strays) note(packet Packet) {
 }
 
 func (s *Strays) add(m Message) {
-	text := cmp.Or(Member[string](m.Error, "message"), string(m.Error))
-	data := Raw(m.Error, "data")
-	if data != nil && data.Kind() != 'n' { // the message can be as vague as "Internal error"
-		text += " " + string(data)
-	}
+	text := errorText(m.Error)
 	if s.redact != nil {
 		text = s.redact([]byte(text))
 	}
+	text = fmt.Sprintf("%.*s", maxStrayRunes, text)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.count++
-	s.latest = append(s.latest, fmt.Sprintf("%.*q", maxStrayRunes, text))
+	s.latest = slices.DeleteFunc(s.latest, func(old stray) bool { return old.text == text })
+	s.latest = append(s.latest, stray{s.count, text})
 	if len(s.latest) > maxStrays {
 		s.latest = s.latest[1:]
 	}
+}
+
+// errorText includes the data of an error, because its message can be as vague as "Internal error".
+func errorText(wire []byte) string {
+	message, data := Member[string](wire, "message"), Raw(wire, "data")
+	switch {
+	case message == "":
+		return string(wire)
+	case data == nil || data.Kind() == 'n':
+		return message
+	}
+	return message + " " + string(data)
 }
 
 // Mark returns the present moment, for [Strays.Mention]. Call it before a request is sent.
@@ -63,11 +78,16 @@ func (s *Strays) Mark() int {
 func (s *Strays) Mention(err error, mark int) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	n := min(s.count-mark, len(s.latest))
-	if n == 0 {
+	var quotes []string
+	for _, stray := range s.latest {
+		isQuoted := strings.Contains(err.Error(), stray.text) // as part of a body over HTTP
+		if stray.number > mark && !isQuoted {
+			quotes = append(quotes, strconv.Quote(stray.text))
+		}
+	}
+	if len(quotes) == 0 {
 		return err
 	}
-	quotes := slices.Compact(slices.Clone(s.latest[len(s.latest)-n:]))
 	const format = "%w; meanwhile the server reported, without saying about which request: %s"
 	return fmt.Errorf(format, err, strings.Join(quotes, ", "))
 }
