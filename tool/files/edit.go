@@ -47,7 +47,10 @@ func (in *editArgs) draft(ctx context.Context, w *workspace, p keys.Path, by edi
 		return d, err
 	}
 	if in.Version != "" {
-		return d, cmp.Or(w.mustBeOwnChange(p, by, in.Version, d.known), err, w.mustNotRepeat(p, in.Version, d))
+		if !errors.Is(err, errNoMatch) { // the advice of other errors would help to repeat the edit
+			err = cmp.Or(w.mustNotRepeat(p, d), err)
+		}
+		return d, cmp.Or(w.mustBeOwnChange(p, by, in.Version, d.known), err)
 	}
 	// The edit makes its version the known one. Only in a protected file does something else keep
 	// a later write from destroying the changes that the model has not seen.
@@ -77,11 +80,12 @@ func (w *workspace) mustBeOwnChange(p keys.Path, by editor, named, now string) e
 
 // mustNotRepeat returns an error if an edit with an outdated version repeats an earlier one of its
 // message. Models do repeat calls, and an edit that keeps its old text would be made twice.
-func (w *workspace) mustNotRepeat(p keys.Path, named string, d draft) error {
+func (w *workspace) mustNotRepeat(p keys.Path, d draft) error {
 	if !w.edits.include(p.Key, d.texts) {
 		return nil
 	}
-	return fmt.Errorf("this message has already made the same edit in it, so %w", compare(named, d.known))
+	return errors.New("it has changed since it was read, because this message has already made " +
+		"the same edit; read it again")
 }
 
 // A replacement is an edit without its file.
@@ -122,11 +126,13 @@ func wouldMix(r rune) error {
 	return fmt.Errorf("it is not UTF-8, so %q cannot be used: write ASCII, and other bytes as read shows them (\uFFFDE9), or convert the file first", r)
 }
 
+var errNoMatch = errors.New("it does not have the text to replace")
+
 func (r replacement) inText(text string) (after string, n int, err error) {
 	n, places := occurrences(text, r.old)
 	switch {
 	case n == 0:
-		return "", 0, fmt.Errorf("it does not have the text to replace%s", nearMiss(text, r.old))
+		return "", 0, fmt.Errorf("%w%s", errNoMatch, nearMiss(text, r.old))
 	case n > 1 && !r.all:
 		return "", 0, fmt.Errorf("it has the text to replace %d times: add some of the text around the right one, or set replace_all", n)
 	case !r.all && occursAgain(text, r.old):

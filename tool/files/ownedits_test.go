@@ -173,6 +173,7 @@ func TestAMessageDoesNotRepeatAnEditWithAnOldVersion(t *testing.T) {
 	}{
 		"twice":                {[]tool.Call{insert, insert}, "a!bc abc", repeated},
 		"after another edit":   {[]tool.Call{insert, upper("b"), insert}, "a!Bc abc", repeated},
+		"two matches":          {[]tool.Call{edit("f", "a", "aa"), edit("f", "a", "aa")}, "aabc abc", repeated},
 		"first without":        {[]tool.Call{plain, insert}, "a!bc abc", repeated},
 		"second without":       {[]tool.Call{insert, plain}, "a!!bc abc", made},
 		"another edit follows": {[]tool.Call{insert, insert, upper("b")}, "a!Bc abc", made},
