@@ -23,8 +23,9 @@ func (c choice) onlyThinks() bool {
 	if c.Delta == nil || c.Message != nil || c.FinishReason != "" {
 		return false
 	}
-	hasOutput := c.Delta.said() != "" || len(c.Delta.ToolCalls) > 0
-	return c.Delta.ReasoningContent != nil && !hasOutput
+	d := c.Delta
+	mayCall := len(d.ToolCalls) > 0 || len(d.Content.others) > 0 || d.Legacy.Name != ""
+	return d.ReasoningContent != nil && d.said() == "" && !mayCall
 }
 
 type delta struct {
@@ -113,8 +114,8 @@ func (a *answer) addOtherCalls(d delta) {
 
 func (a *answer) addChoice(c choice) {
 	a.firstChoice = cmp.Or(a.firstChoice, &c.Index)
-	// Some versions of LiteLLM number the parts of OpenAI's reasoning summary as if they were choices.
-	// A real second choice still shows in its text, its calls or its end.
+	// Some versions of LiteLLM number the parts of OpenAI's reasoning summary as if they were
+	// choices. A real second choice still shows in its text, its calls or its end.
 	if c.Index != *a.firstChoice && !c.onlyThinks() {
 		a.severalChoices = true
 		return

@@ -235,6 +235,8 @@ func TestThePartsOfASummaryAreOneChoice(t *testing.T) {
 		`"delta":{"reasoning_content":"b",` + readCall + `}`,
 		`"delta":{"reasoning_content":"b"},"finish_reason":"length"`,
 		`"delta":{"reasoning_content":"b"},"message":{}`,
+		`"delta":{"reasoning_content":"b","content":[{"type":"tool_use","name":"f","input":{}}]}`,
+		`"delta":{"reasoning_content":"b","function_call":{"name":"f"}}`,
 		`"delta":{"role":"assistant"}`,
 		`"logprobs":null`,
 	} {

@@ -187,7 +187,7 @@ func inputItems(m session.Message, kept []object) (items []object) {
 // answer to a stop. It has a text, because DeepSeek is reported to refuse an empty one.
 func withReasoning(items []object) []object {
 	isReasoning := func(item object) bool { return item["type"] == "reasoning" }
-	if len(items) == 0 || slices.ContainsFunc(items, isReasoning) { // reasoning needs a following item
+	if len(items) == 0 || slices.ContainsFunc(items, isReasoning) { // it needs a following item
 		return items
 	}
 	content := []object{{"type": "reasoning_text", "text": "None."}}
