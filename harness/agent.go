@@ -93,7 +93,7 @@ type Agent struct {
 	// signedShare is how much of the signed reasoning the server counts, from 0 to 1. Those tokens
 	// are not in uncounted, because they grow with each answer, and a cut removes them.
 	signedShare float64
-	hasCounted  bool // the server has answered this agent, so both fields are up to date
+	hasRecalled bool // what the log says about both fields
 
 	// tenantGrants has "always" for each tenant. It is nil if the host keeps the answers, or has no
 	// policy. Only the current turn uses it.
@@ -169,9 +169,9 @@ func (a *Agent) Ask(ctx context.Context, text string, attachments ...tool.Block)
 	return a.run(ctx, message)
 }
 
-// Continue begins a turn without a new message. It is for a turn that has failed, or was interrupted
-// or stopped. If the model has answered already, Continue returns that answer, with [ErrCutOff] if it
-// was cut off. To get the rest of it, ask for it.
+// Continue begins a turn without a new message. It is for a turn that has failed, or was
+// interrupted or stopped. If the model has answered already, Continue returns that answer, with
+// [ErrCutOff] if it was cut off. To get the rest of it, ask for it.
 //
 // While a turn is paused, Continue changes nothing and returns [tool.ErrPending]. If a person stops
 // the turn for which Continue waits, and no message is left to deliver, it returns [ErrStopped].

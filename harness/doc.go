@@ -16,8 +16,8 @@
 //
 // # Stopping
 //
-// If a person stops a turn, cancel it with the cause [ErrStopped]. The model then learns of the stop
-// before it reads the next message, also after a restart.
+// If a person stops a turn, cancel it with the cause [ErrStopped]. The model then learns of the
+// stop before it reads the next message, also after a restart.
 //
 //	agent.Cancel(harness.ErrStopped)
 //
@@ -91,9 +91,11 @@
 // for them. If a server counts far fewer tokens than were sent, the log gets a [session.Warned]
 // event.
 //
-// Signed reasoning that package openai sends back to LiteLLM counts toward the window only as far as
-// the server's usage shows, which a new agent takes from the log. If the server reports no usage, it
-// is not counted. A cut removes it with its step, and keeps half of the room for recent results.
+// Signed reasoning that package openai sends back to LiteLLM counts toward the window as far as the
+// server's usage exceeds the estimate, which a new agent takes from the log. A text with many
+// tokens for its length has the same effect, so a long signature can then cause an early cut. If
+// the server reports no usage, the reasoning is not counted. A cut removes it with its step, and
+// keeps half of the room for recent results.
 //
 // A Window also reserves room for the answer. Without one, a server may cut off an answer when the
 // model's context is full. That looks like any other limit on the output, and can end the turn with

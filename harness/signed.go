@@ -10,8 +10,8 @@ import (
 )
 
 // signedMembers are what package openai keeps for LiteLLM: signatures, and a second copy of the
-// reasoning. Some servers count none of that. For others, a signature holds the whole thinking, which
-// can be most of a request. So the agent goes by what the server has counted.
+// reasoning. Some servers count none of that. For others, a signature holds the whole thinking,
+// which can be most of a request. So the agent goes by what the server has counted.
 var signedMembers = []string{"thinking_blocks", "reasoning_items", "provider_specific_fields"}
 
 // signedBytes returns the size of the signed reasoning in a provider's own form of a message.
@@ -35,9 +35,8 @@ func (s size) withSigned(share float64) size {
 }
 
 // learnCount divides what the server has counted beyond the estimate of a request between its
-// signed reasoning and all other causes.
+// signed reasoning and all other causes. It cannot tell that reasoning from a dense text.
 func (s *step) learnCount(request size, counted int, tools []*tool.Tool) {
-	s.hasCounted = true
 	s.uncounted = max(0, counted-request.tokens())
 	signedTokens := request.signed / bytesPerToken
 	if signedTokens == 0 || counted <= 0 { // this says nothing about the share
@@ -52,14 +51,19 @@ func (s *step) learnCount(request size, counted int, tools []*tool.Tool) {
 // recallCount lets a new agent learn from the last count in the log. A service makes an agent for
 // each message, which would otherwise never know what the signed reasoning takes.
 func (s *step) recallCount(tools []*tool.Tool) {
-	messages := s.log.Messages()
+	var messages []session.Message
+	s.log.View(func(v *session.View) {
+		if !isCutSinceCount(v) { // or what the cut has removed would be taken for reasoning
+			messages = v.Messages()
+		}
+	})
 	for i, m := range slices.Backward(messages) {
 		if m.Usage.Input == 0 {
 			continue
 		}
 		s.learnCount(sizeOf(Request{Tools: tools, Messages: messages[:i]}), m.Usage.Input, tools)
-		// The rest of the count may not come again, like the input of a search by the server. So only
-		// the instructions carry over, and only because the share was measured without them.
+		// The rest of the count may not come again, like the input of a search by the server. So
+		// only the instructions carry over, and only because the share was measured without them.
 		s.uncounted = 0
 		if s.signedShare > 0 {
 			s.uncounted = s.instructionTokens(tools)
@@ -68,22 +72,64 @@ func (s *step) recallCount(tools []*tool.Tool) {
 	}
 }
 
-// instructionTokens returns what the server has counted beyond the estimate for the session's first
-// answer, which no reasoning precedes. Taking that for reasoning would promise room that no cut frees.
-func (s *step) instructionTokens(tools []*tool.Tool) (tokens int) {
-	request := sizeOf(Request{Tools: tools})
-	s.log.View(func(v *session.View) {
-		for _, t := range v.Turns {
-			for _, step := range t.Steps {
-				for _, m := range step.Told {
-					request.add(m.Content)
-				}
-				if step.Message != nil {
-					tokens = max(0, step.Message.Usage.Input-request.tokens())
-					return
-				}
+// isCutSinceCount reports whether the conversation was cut after the last request that has a count.
+// That happens if the answer to the shorter request breaks off.
+func isCutSinceCount(v *session.View) bool {
+	lastCut := ""
+	for _, n := range v.Notices {
+		if n.Type == session.Shortened {
+			lastCut = n.At
+		}
+	}
+	for _, t := range slices.Backward(v.Turns) {
+		for _, s := range slices.Backward(t.Steps) {
+			if hasCount(s) {
+				return false
+			}
+			if s.At == lastCut {
+				return true
 			}
 		}
-	})
-	return tokens
+	}
+	return false
+}
+
+func hasCount(s *session.Step) bool { return s.Message != nil && s.Message.Usage.Input > 0 }
+
+// instructionTokens returns the least that the server has counted beyond the estimate at the start
+// of the session, where there is little reasoning. Taking that for reasoning would promise room
+// that no cut frees.
+func (s *step) instructionTokens(tools []*tool.Tool) int {
+	var messages []session.Message
+	s.log.View(func(v *session.View) { messages = firstMessages(v) })
+	var excesses []int
+	for i, m := range messages {
+		if m.Usage.Input > 0 {
+			request := sizeOf(Request{Tools: tools, Messages: messages[:i]})
+			excesses = append(excesses, m.Usage.Input-request.tokens())
+		}
+	}
+	if len(excesses) == 0 {
+		return 0
+	}
+	return max(0, slices.Min(excesses))
+}
+
+// firstMessages returns the uncut conversation up to its first few answers with a count. One is not
+// enough, because it can include a search by the server.
+func firstMessages(v *session.View) []session.Message {
+	const wanted = 3
+	start, counts := new(session.Turn), 0
+	for _, t := range v.Turns {
+		for _, s := range t.Steps {
+			if counts == wanted {
+				break
+			}
+			start.Steps = append(start.Steps, s)
+			if hasCount(s) {
+				counts++
+			}
+		}
+	}
+	return (&session.View{Turns: []*session.Turn{start}}).Messages()
 }

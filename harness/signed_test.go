@@ -19,11 +19,13 @@ const thinkersWindow = 10_000
 // A thinker is a model behind LiteLLM whose thinking is only in its signatures. Sizes are in tokens.
 type thinker struct {
 	thinking, words, instructions int
+	task                          int  // of the first message
 	isFree                        bool // the server does not count the thinking that comes back
 	reads                         int  // how many steps read a page before the first answer
 	report                        func(request, tokens int) int
 
-	tokens, results []int // of each request; only whole results count
+	tokens, results []int       // of each request; only whole results count
+	cut             session.Cut // at the end
 }
 
 func (p *thinker) model(_ context.Context, r harness.Request) (session.Message, error) {
@@ -61,26 +63,37 @@ func (p *thinker) talk(t *testing.T, messages int, newAgents bool) []string {
 	log := session.OpenMemory()
 	config := harness.Config{Model: p.model, Tools: newSet(t, read), Window: thinkersWindow}
 	var agent *harness.Agent
+	text := "Begin." + strings.Repeat("abc ", p.task)
 	for range messages {
 		var err error
 		if agent == nil || newAgents {
 			agent, err = harness.New(t.Context(), log, config)
 			require.NoError(t, err)
 		}
-		_, err = agent.Ask(t.Context(), "Continue.")
+		_, err = agent.Ask(t.Context(), text)
 		require.NoError(t, err)
+		text = "Continue."
 	}
+	log.View(func(v *session.View) { p.cut = v.Cut })
 	return story(t, log, session.Shortened)
 }
 
 func TestTheWindowHoldsWithSignedThinking(t *testing.T) {
 	withoutSomeCounts := func(request, tokens int) int { return tokens * (request % 2) }
+	withFirstSearch := func(request, tokens int) int {
+		if request == 1 {
+			return tokens + 8000
+		}
+		return tokens
+	}
 	for _, newAgents := range []bool{false, true} {
 		for name, p := range map[string]*thinker{
 			"half of each answer": {thinking: 200, words: 200},
 			"nearly all":          {thinking: 500},
 			"long":                {thinking: 2000},
 			"long instructions":   {thinking: 300, instructions: 4000},
+			"a long task":         {thinking: 300, task: 4000},
+			"a first search":      {thinking: 500, report: withFirstSearch},
 			"missing counts":      {thinking: 1500, report: withoutSomeCounts},
 		} {
 			t.Run(fmt.Sprint(name, ", new agents ", newAgents), func(t *testing.T) {
@@ -126,4 +139,36 @@ func TestAHighCountIsNotAllTakenForThinking(t *testing.T) {
 	uncounted := &thinker{thinking: 1, words: 400, report: func(int, int) int { return 0 }}
 	searching := &thinker{thinking: 1, words: 400, report: func(_, tokens int) int { return 2 * tokens }}
 	assert.Len(t, searching.talk(t, 40, true), len(uncounted.talk(t, 40, true)))
+}
+
+func TestStepsStayUnlessTheirThinkingCrowdsOutResults(t *testing.T) {
+	for name, c := range map[string]struct {
+		thinker
+		keepsSteps bool
+	}{
+		"no thinking":     {thinker{reads: 90}, true},
+		"little thinking": {thinker{reads: 45, thinking: 10}, true},
+		"much thinking":   {thinker{reads: 45, thinking: 100}, false},
+	} {
+		require.NotEmpty(t, c.talk(t, 1, false))
+		assert.Equal(t, c.keepsSteps, c.cut.Steps == 0, name)
+	}
+}
+
+func TestACountThatIsMissingMakesNoSignatureCount(t *testing.T) {
+	talk := func(thinking, missing int) []string {
+		p := &thinker{thinking: thinking, words: 400, isFree: true, instructions: 1000}
+		p.report = func(request, tokens int) int {
+			if request == missing {
+				return 0
+			}
+			return tokens
+		}
+		return p.talk(t, 25, true)
+	}
+	const first, afterCut = 1, 22
+	for _, missing := range []int{first, afterCut} {
+		assert.Equal(t, []string{"shortened 22.1"}, talk(1, missing))
+		assert.Equal(t, []string{"shortened 22.1"}, talk(3000, missing))
+	}
 }

@@ -24,8 +24,9 @@ const minSuspectTokens = 1000
 func (s *step) ask(r Request) (session.Message, error) {
 	var cut session.Cut
 	s.log.View(func(v *session.View) { cut = v.Cut })
-	if !s.hasCounted {
+	if !s.hasRecalled {
 		s.recallCount(r.Tools)
+		s.hasRecalled = true
 	}
 	var refused *response // the first one
 	accept := func() error { return nil }
