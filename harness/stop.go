@@ -7,20 +7,23 @@ import (
 	"github.com/keywave-go/keywave/harness/session"
 )
 
-// ErrStopped is the cause with which to cancel a turn that a person has stopped. Pass it, or an error
-// that wraps it, to [Agent.Cancel] or to the cancel function of [context.WithCancelCause].
+// ErrStopped is the cause with which to cancel a turn that a person has stopped. Pass it, or an
+// error that wraps it, to [Agent.Cancel] or to the cancel function of [context.WithCancelCause].
 //
-// The stopped task stays in the conversation, so a model could finish it together with the next one.
-// The log therefore marks this cancel, and before the next message the model reads that the task was
-// stopped: see [session.View.Messages]. If no message is waiting, [Agent.Continue] resumes the task
-// instead. A sub-agent that is cancelled through its context marks its own log in the same way.
+// The stopped task stays in the conversation, so a model could finish it together with the next
+// one. The log therefore marks this cancel, and before the next message the model reads that the
+// task was stopped: see [session.View.Messages]. If no message is waiting, [Agent.Continue] resumes
+// the task instead. A sub-agent that is cancelled through its context marks its own log in the same
+// way.
 //
-// Only the context reaches an Ask before its first request, and only Cancel reaches a paused turn, so
-// a stop button should use both. Neither reaches another Ask that waits for its turn with a context
-// of its own. Its message counts as the next task, unless a Steer or Note has come after it.
+// Only the context reaches an Ask before its first request, and only Cancel reaches a paused turn,
+// so a stop button should use both. Neither reaches another Ask that waits for its turn with a
+// context of its own. Its message counts as the next task, unless a Steer or Note has come after
+// it.
 //
-// Use another cause for a shutdown or a timeout, which say nothing about the person's wishes. A model
-// can still return to a stopped task, so require approval for changes that must not follow a stop.
+// Use another cause for a shutdown or a timeout, which say nothing about the person's wishes. A
+// model can still return to a stopped task, so require approval for changes that must not follow a
+// stop.
 var ErrStopped = errors.New("the user has stopped the task")
 
 // cancelEvent returns the event for the cancel of a turn.
@@ -43,7 +46,8 @@ func (t *turn) recordCancel() {
 		return
 	}
 	t.once.Do(func() {
-		_, _ = t.log.Append(cancelEvent(t.at, context.Cause(t.ctx))) // if it fails, so does the next one
+		cancelled := cancelEvent(t.at, context.Cause(t.ctx))
+		_, _ = t.log.Append(cancelled) // if it fails, so does the next one
 	})
 }
 

@@ -215,8 +215,8 @@ func (a *Agent) answered() (answer *session.Message, err error) {
 	return answer, err
 }
 
-// hasUndelivered reports whether a message waits for the next request, and not for a turn of its own.
-// It is called with the lock of the agent held.
+// hasUndelivered reports whether a message waits for the next request, and not for a turn of its
+// own. It is called with the lock of the agent held.
 func (a *Agent) hasUndelivered(v *session.View) bool {
 	return slices.ContainsFunc(v.Pending, func(m *session.UserMessage) bool { return !a.asked[m.Seq] })
 }

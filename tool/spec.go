@@ -62,8 +62,8 @@ type Spec[In, Out any] struct {
 	Description string
 
 	// Parameters is a JSON Schema that the model sees instead of the schema derived from In. The
-	// arguments must satisfy both schemas. As in OpenAPI, "nullable": true allows null, so make such
-	// a field of In a pointer.
+	// arguments must satisfy both schemas. As in OpenAPI, "nullable": true allows null, so make
+	// such a field of In a pointer.
 	Parameters json.RawMessage
 
 	// Unchecked turns off the check of arguments against Parameters. Use it for the tools of other

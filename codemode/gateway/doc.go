@@ -22,8 +22,8 @@
 // well as those fields of a progress notification that the protocol defines. The exception is a
 // server's first result after a restart or an expired session: a text at its end warns the model
 // that the server may have lost its state. For a call of a program, the result of run_code has it.
-// Some clients show the model only the structured content of a result. That gets the warning too, as
-// the member keywaveWarning, if its schema allows it as [mcp.Client.Call] describes.
+// Some clients show the model only the structured content of a result. That gets the warning too,
+// as the member keywaveWarning, if its schema allows it as [mcp.Client.Call] describes.
 //
 // A client gets instructions only when it connects, so it lacks those of a server that has needed
 // more than 8 seconds to start, although that server's tools are added later.
@@ -79,8 +79,8 @@
 //
 // A server may continue to work on a call after a cancel, a timeout or a lost connection. So unless
 // the call only reads, conflicting calls wait for the server's answer. They wait for at most 30
-// seconds, or for [mcp.Server.CancelWait] if that is set. A client on revision 2026-07-28 gets no answer
-// to a request that it has cancelled.
+// seconds, or for [mcp.Server.CancelWait] if that is set. A client on revision 2026-07-28 gets no
+// answer to a request that it has cancelled.
 //
 // # Limits
 //

@@ -93,10 +93,11 @@ func (m Message) Text() string {
 // If a person has refused a call and no result shows that with the whole reason, a message of the
 // user repeats it.
 //
-// After a turn that is [Turn.Stopped], a note of the user says so, and a short answer of the assistant
-// ends the task. Both precede the first message of the next turn that is newer than the cancel, or
-// else its last message. If the host has stored the same note, only the answer is added. A turn that
-// begins without a message resumes the task, and gets neither. Their words are in tool/HOSTS.md.
+// After a turn that is [Turn.Stopped], a note of the user says so, and a short answer of the
+// assistant ends the task. Both precede the first message of the next turn that is newer than the
+// cancel, or else its last message. If the host has stored the same note, only the answer is added.
+// A turn that begins without a message resumes the task, and gets neither. Their words are in
+// tool/HOSTS.md.
 func (v *View) Messages() []Message {
 	c := conversation{cut: v.Cut, gapNote: stepsLeftOut}
 	for _, t := range v.Turns {

@@ -130,7 +130,8 @@ func mayDescribeMap(part any) bool {
 }
 
 // withoutMemberSchemas returns a schema that allows any value for the server's own members. They do
-// not decide about one more, and can have patterns that Go cannot compile, as pydantic's decimals do.
+// not decide about one more, and can have patterns that Go cannot compile, as pydantic's decimals
+// do.
 func withoutMemberSchemas(keywords, properties map[string]any) json.RawMessage {
 	top := maps.Clone(keywords)
 	delete(top, "$defs")

@@ -12,8 +12,9 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6/kind"
 )
 
-// A nullableSchema knows where a schema has OpenAPI's "nullable": true, which the validator ignores.
-// Older MCP servers in Rust mark each optional value that way. The zero value has no such place.
+// A nullableSchema knows where a schema has OpenAPI's "nullable": true, which the validator
+// ignores. Older MCP servers in Rust mark each optional value that way. The zero value has no such
+// place.
 //
 // It takes away errors instead of adding null to the types. A schema that allows more can refuse
 // more, below "oneOf", "not" or "if", and would describe other mistakes in other words.
@@ -48,8 +49,8 @@ func (n nullableSchema) excuse(e *jsonschema.ValidationError, arguments any) boo
 	return false
 }
 
-// isUnevaluated reports whether an error objects to a value that no valid part of the schema covers.
-// A null can be why a part is not valid, so the model needs the error about that null too.
+// isUnevaluated reports whether an error objects to a value that no valid part of the schema
+// covers. A null can be why a part is not valid, so the model needs the error about that null too.
 func isUnevaluated(e *jsonschema.ValidationError) bool {
 	keyword := path.Base(e.SchemaURL)
 	return keyword == "unevaluatedProperties" || keyword == "unevaluatedItems"

@@ -165,7 +165,8 @@ func Violations(schemas []*Compiled, raw json.RawMessage) []string {
 	return nil
 }
 
-// Accepts reports whether an object is known to satisfy a schema, which is JSON without white space.
+// Accepts reports whether an object is known to satisfy a schema, which is JSON without white
+// space.
 func Accepts(schema, object json.RawMessage) bool {
 	compiled, err := compileSchema(asObject(schema))
 	if err != nil || rawjson.Check(object) != nil {

@@ -160,8 +160,8 @@ func (c *connection) Write(_ context.Context, m jsonrpc.Message) error {
 				call.ticket.Sent() // if the SDK has refused the call
 				defer call.ticket.Leave()
 			}
-			if request.isSessionless && request.isCancelled.Load() { // those revisions forbid an answer
-				return nil
+			if request.isSessionless && request.isCancelled.Load() {
+				return nil // those revisions forbid an answer
 			}
 		}
 	}
