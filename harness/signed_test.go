@@ -82,7 +82,7 @@ func TestTheWindowHoldsWithSignedThinking(t *testing.T) {
 	withoutSomeCounts := func(request, tokens int) int { return tokens * (request % 2) }
 	withFirstSearch := func(request, tokens int) int {
 		if request == 1 {
-			return tokens + 8000
+			return tokens + thinkersWindow
 		}
 		return tokens
 	}
@@ -171,4 +171,12 @@ func TestACountThatIsMissingMakesNoSignatureCount(t *testing.T) {
 		assert.Equal(t, []string{"shortened 22.1"}, talk(1, missing))
 		assert.Equal(t, []string{"shortened 22.1"}, talk(3000, missing))
 	}
+}
+
+func TestLittleThinkingCostsFewResults(t *testing.T) {
+	none, little := &thinker{reads: 45}, &thinker{reads: 45, thinking: 2}
+	none.talk(t, 1, false)
+	little.talk(t, 1, false)
+	require.Positive(t, none.cut.Results)
+	assert.InDelta(t, slices.Min(none.results[30:]), slices.Min(little.results[30:]), 1)
 }
