@@ -174,7 +174,7 @@ func TestACountThatIsMissingMakesNoSignatureCount(t *testing.T) {
 }
 
 func TestLittleThinkingCostsFewResults(t *testing.T) {
-	none, little := &thinker{reads: 45}, &thinker{reads: 45, thinking: 2}
+	none, little := &thinker{reads: 45}, &thinker{reads: 45, thinking: 10}
 	none.talk(t, 1, false)
 	little.talk(t, 1, false)
 	require.Positive(t, none.cut.Results)
