@@ -93,7 +93,7 @@ type Agent struct {
 	// signedShare is how much of the signed reasoning the server counts, from 0 to 1. Those tokens
 	// are not in uncounted, because they grow with each answer, and a cut removes them.
 	signedShare float64
-	hasRecalled bool // what the log says about both fields
+	hasRecalled bool // both fields have been set from the log: see [step.recallCount]
 
 	// tenantGrants has "always" for each tenant. It is nil if the host keeps the answers, or has no
 	// policy. Only the current turn uses it.

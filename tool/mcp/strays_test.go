@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -22,7 +23,7 @@ func init() {
 		s := &script{tools: []any{definition("fail")}}
 		s.call = func(c *scripted, _, _ json.RawMessage) {
 			c.send(strayError)
-			c.Close()
+			os.Exit(1)
 		}
 		s.serve(rwc)
 	}
