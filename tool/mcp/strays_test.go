@@ -1,10 +1,12 @@
 package mcp_test
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"strings"
 	"testing"
@@ -69,7 +71,16 @@ func TestAnErrorWithoutAnIDIsQuotedAtATimeout(t *testing.T) {
 		w.(http.Flusher).Flush()
 		<-r.Context().Done()
 	})
-	tools, _, err := start(t, mcp.Server{Name: "web", URL: web.URL, Timeout: 100 * time.Millisecond})
+	// The end of the test can break off the cancel's request, which serveWeb would take for a fault.
+	tolerant := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, err := io.ReadAll(r.Body)
+		if err == nil {
+			r.Body = io.NopCloser(bytes.NewReader(body))
+			web.Config.Handler.ServeHTTP(w, r)
+		}
+	}))
+	t.Cleanup(tolerant.Close)
+	tools, _, err := start(t, mcp.Server{Name: "web", URL: tolerant.URL, Timeout: 100 * time.Millisecond})
 	require.NoError(t, err)
 	var text string
 	eventually(t, func() bool { // on a busy machine, the timeout can come before the error
