@@ -261,7 +261,7 @@ func (a *Agent) Cancel(cause error) {
 		a.turn.stopped = true
 		a.turn.cancel(cause)
 		if errors.Is(cause, ErrStopped) {
-			a.recordEarlierCancel()
+			a.turn.recordCancel() // or saveStop could come before the goroutine that records it
 		}
 	} else {
 		wasPaused = a.cancelPaused(cmp.Or(cause, context.Canceled))

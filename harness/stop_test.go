@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -103,6 +101,32 @@ func (h *stopHost) resume() {
 		_, err := a.Continue(h.Context())
 		require.NoError(h, err)
 	})
+}
+
+func (h *stopHost) questions() (open []session.Question) {
+	log := openLog(h, h.store)
+	defer log.Close()
+	log.View(func(v *session.View) { open = v.Questions() })
+	return open
+}
+
+// saved returns what a crash would leave of the log.
+func (h *stopHost) saved() *records {
+	left := new(records)
+	for record := range h.store.Records(0) {
+		left.all = append(left.all, record)
+	}
+	return left
+}
+
+// beforeAnswersAreTaken calls f once, when Answer has found its question and asks for the tenant.
+func (h *stopHost) beforeAnswersAreTaken(f func()) {
+	once := sync.OnceFunc(f)
+	h.config.Domain = exec.NewDomain()
+	h.config.Options = []exec.Option{exec.Tenant(func(ctx context.Context) (string, error) {
+		once()
+		return "", ctx.Err()
+	})}
 }
 
 func TestWhatTheModelReadsAfterAStop(t *testing.T) {
@@ -218,9 +242,7 @@ func TestAStopOutlastsACrashRightAfterIt(t *testing.T) {
 				} else {
 					a.Cancel(harness.ErrStopped)
 				}
-				for record := range h.store.Records(0) {
-					afterCrash.store.all = append(afterCrash.store.all, record)
-				}
+				afterCrash.store = h.saved()
 			}
 			h.with(func(a *harness.Agent) { _, _ = a.Ask(ctx, "A") })
 			require.NoError(t, afterCrash.ask("B"))
@@ -303,12 +325,7 @@ func TestAWrapperForOlderNotesAddsNoSecondAnswer(t *testing.T) {
 }
 
 func TestAStoredStopIsStillTold(t *testing.T) {
-	stored, err := os.ReadFile("session/testdata/v2-stopped.jsonl")
-	require.NoError(t, err)
-	path := filepath.Join(t.TempDir(), "log.jsonl")
-	require.NoError(t, os.WriteFile(path, stored, 0o600))
-	log, err := session.Open(path)
-	require.NoError(t, err)
+	log, _ := openCopy(t, stored(t, "v2-stopped"))
 	defer log.Close()
 	model := new(script)
 	agent, err := harness.New(t.Context(), log, harness.Config{Model: model.model})
@@ -322,26 +339,41 @@ func TestANoteClosesNoQuestionOfACancelledAnswer(t *testing.T) {
 	h := newStopHost(t)
 	h.replies = []session.Message{calls("pay")}
 	require.ErrorIs(t, h.ask("A"), tool.ErrPending)
-	var questions []session.Question
-	list := func() {
-		log := openLog(t, h.store)
-		defer log.Close()
-		log.View(func(v *session.View) { questions = v.Questions() })
-	}
-	list()
+	question := h.questions()[0]
 
 	ctx, stop := context.WithCancelCause(t.Context())
 	var agent *harness.Agent
-	h.config.Options = []exec.Option{exec.Tenant(func(context.Context) (string, error) { // before the answers are taken
+	h.beforeAnswersAreTaken(func() {
 		stop(harness.ErrStopped)
-		return "", errors.Join(agent.Note("Built."), ctx.Err())
-	})}
-	h.config.Domain = exec.NewDomain()
+		assert.NoError(t, agent.Note("Built."))
+	})
 	h.with(func(a *harness.Agent) {
 		agent = a
-		_, err := a.Answer(ctx, questions[0].ID, tool.Answer{Allow: true})
+		_, err := a.Answer(ctx, question.ID, tool.Answer{Allow: true})
 		require.ErrorIs(t, err, harness.ErrStopped)
 	})
-	list()
-	assert.Len(t, questions, 1)
+	assert.Len(t, h.questions(), 1)
+}
+
+func TestAStopIsSavedWhileAnAnswerIsBeingTaken(t *testing.T) {
+	h, afterCrash := newStopHost(t), newStopHost(t)
+	h.replies = []session.Message{calls("pay")}
+	require.ErrorIs(t, h.ask("A"), tool.ErrPending)
+	question := h.questions()[0]
+
+	var agent *harness.Agent
+	h.beforeAnswersAreTaken(func() {
+		agent.Cancel(harness.ErrStopped)
+		afterCrash.store = h.saved()
+	})
+	h.with(func(a *harness.Agent) {
+		agent = a
+		_, err := a.Answer(t.Context(), question.ID, tool.Answer{Allow: true})
+		require.ErrorIs(t, err, harness.ErrStopped)
+	})
+	for _, host := range []*stopHost{h, afterCrash} {
+		assert.Empty(t, host.questions())
+		require.NoError(t, host.ask("B"))
+		assert.Regexp(t, `tool: pay was not run.* \| NOTE \| STOPPED \| B$`, host.read)
+	}
 }
