@@ -96,9 +96,9 @@ func isCutSinceCount(v *session.View) bool {
 
 func hasCount(s *session.Step) bool { return s.Message != nil && s.Message.Usage.Input > 0 }
 
-// instructionTokens returns the least that the server has counted beyond the estimate at the start
-// of the session, where there is little reasoning. Taking that for reasoning would promise room
-// that no cut frees.
+// instructionTokens estimates the model's instructions, which the agent does not see. It goes by the
+// first requests, which have little reasoning, and takes the one whose count exceeds its estimate
+// least. If instructions were taken for reasoning, a cut would seem to free their room.
 func (s *step) instructionTokens(tools []*tool.Tool) int {
 	var messages []session.Message
 	s.log.View(func(v *session.View) { messages = firstMessages(v) })
@@ -119,17 +119,19 @@ func (s *step) instructionTokens(tools []*tool.Tool) int {
 // enough, because it can include a search by the server.
 func firstMessages(v *session.View) []session.Message {
 	const wanted = 3
-	start, counts := new(session.Turn), 0
+	start := new(session.Turn)
+	view := &session.View{Turns: []*session.Turn{start}}
+	counts := 0
 	for _, t := range v.Turns {
 		for _, s := range t.Steps {
-			if counts == wanted {
-				break
-			}
 			start.Steps = append(start.Steps, s)
 			if hasCount(s) {
 				counts++
 			}
+			if counts == wanted {
+				return view.Messages()
+			}
 		}
 	}
-	return (&session.View{Turns: []*session.Turn{start}}).Messages()
+	return view.Messages()
 }

@@ -326,13 +326,7 @@ func TestAWrapperForOlderNotesAddsNoSecondAnswer(t *testing.T) {
 
 func TestAStoredStopIsStillTold(t *testing.T) {
 	log, _ := openCopy(t, stored(t, "v2-stopped"))
-	defer log.Close()
-	model := new(script)
-	agent, err := harness.New(t.Context(), log, harness.Config{Model: model.model})
-	require.NoError(t, err)
-	_, err = agent.Ask(t.Context(), "List.")
-	require.NoError(t, err)
-	assert.Equal(t, "Remove. All of it. NOTE | STOPPED | Built. List.", brief(model.requests[0].Messages))
+	assert.Equal(t, "Remove. All of it. NOTE | STOPPED | Built. go on", brief(goOn(t, log)))
 }
 
 func TestANoteClosesNoQuestionOfACancelledAnswer(t *testing.T) {

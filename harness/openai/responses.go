@@ -187,8 +187,11 @@ func inputItems(m session.Message, kept []object) (items []object) {
 // answer to a stop. It has a text, because DeepSeek is reported to refuse an empty one.
 func withReasoning(items []object) []object {
 	isReasoning := func(item object) bool { return item["type"] == "reasoning" }
-	if len(items) == 0 || slices.ContainsFunc(items, isReasoning) { // it needs a following item
+	if slices.ContainsFunc(items, isReasoning) {
 		return items
+	}
+	if len(items) == 0 { // servers refuse reasoning that no item follows
+		return nil
 	}
 	content := []object{{"type": "reasoning_text", "text": "None."}}
 	placeholder := object{"type": "reasoning", "summary": []object{}, "content": content}

@@ -47,7 +47,8 @@ func (in *editArgs) draft(ctx context.Context, w *workspace, p keys.Path, by edi
 		return d, err
 	}
 	if in.Version != "" {
-		if !errors.Is(err, errNoMatch) { // the advice of other errors would help to repeat the edit
+		// A missing text is reason enough. Other errors say how to make the edit after all.
+		if !errors.Is(err, errNoMatch) {
 			err = cmp.Or(w.mustNotRepeat(p, d), err)
 		}
 		return d, cmp.Or(w.mustBeOwnChange(p, by, in.Version, d.known), err)
