@@ -17,9 +17,11 @@ import (
 // way.
 //
 // Only the context reaches an Ask before its first request, and only Cancel reaches a paused turn,
-// so a stop button should use both. Neither reaches another Ask that waits for its turn with a
-// context of its own. Its message counts as the next task, unless a Steer or Note has come after
-// it.
+// so a stop button should use both.
+//
+// A second Ask that is waiting with a context of its own is not cancelled, and its message becomes
+// the next task. But if Steer or Note was called after that Ask, the model is told that its message
+// was stopped too.
 //
 // Use another cause for a shutdown or a timeout, which say nothing about the person's wishes. A
 // model can still return to a stopped task, so require approval for changes that must not follow a

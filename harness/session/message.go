@@ -93,11 +93,11 @@ func (m Message) Text() string {
 // If a person has refused a call and no result shows that with the whole reason, a message of the
 // user repeats it.
 //
-// After a turn that is [Turn.Stopped], a note of the user says so, and a short answer of the
-// assistant ends the task. Both precede the first message of the next turn that is newer than the
-// cancel, or else its last message. If the host has stored the same note, only the answer is added.
-// A turn that begins without a message resumes the task, and gets neither. Their words are in
-// tool/HOSTS.md.
+// A turn that is [Turn.Stopped] gets a note of the user that says so, and a short answer of the
+// assistant that ends the task; tool/HOSTS.md has their words. They separate what was told before the
+// cancel from what was told after it. If nothing was told after it, the last message counts as the
+// new task. A host's own copy of the note takes the place of this one. If the next turn begins
+// without a message, it resumes the task, and nothing is added.
 func (v *View) Messages() []Message {
 	c := conversation{cut: v.Cut, gapNote: stepsLeftOut}
 	for _, t := range v.Turns {
