@@ -92,10 +92,13 @@
 // event.
 //
 // Signed reasoning that package openai sends back to LiteLLM counts toward the window as far as the
-// server's usage exceeds the estimate, which a new agent takes from the log. A text with many
-// tokens for its length has the same effect, so a long signature can then cause an early cut. If
-// the server reports no usage, the reasoning is not counted. A cut removes it with its step, and
-// keeps half of the room for recent results.
+// server's usage exceeds the estimate, which a new agent takes from the log. A cut removes the
+// reasoning with its step, and keeps half of the room for recent results. This has limits:
+//
+//   - A text with many tokens for its length also exceeds the estimate, so a long signature can
+//     then cause an early cut.
+//   - Requests can exceed the window if the server reports no usage. So can the first request of a
+//     new agent, if the reasoning has more than one token for every four bytes.
 //
 // A Window also reserves room for the answer. Without one, a server may cut off an answer when the
 // model's context is full. That looks like any other limit on the output, and can end the turn with

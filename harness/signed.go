@@ -96,9 +96,9 @@ func isCutSinceCount(v *session.View) bool {
 
 func hasCount(s *session.Step) bool { return s.Message != nil && s.Message.Usage.Input > 0 }
 
-// instructionTokens estimates the model's instructions, which the agent does not see. It goes by the
-// first requests, which have little reasoning, and takes the one whose count exceeds its estimate
-// least. If instructions were taken for reasoning, a cut would seem to free their room.
+// instructionTokens estimates the model's instructions, which the agent does not see. It goes by
+// the first requests, which have little reasoning, and takes the one whose count exceeds its
+// estimate least. If instructions were taken for reasoning, a cut would seem to free their room.
 func (s *step) instructionTokens(tools []*tool.Tool) int {
 	var messages []session.Message
 	s.log.View(func(v *session.View) { messages = firstMessages(v) })

@@ -53,8 +53,9 @@ func (t *turn) recordCancel() {
 	})
 }
 
-// recordEarlierCancel keeps a new message from overtaking a cancel, which another goroutine records.
-// The message would then count as stopped too. It is called with the lock of the agent held.
+// recordEarlierCancel keeps a new message from overtaking a cancel, which another goroutine
+// records. The message would then count as stopped too. It is called with the lock of the agent
+// held.
 func (a *Agent) recordEarlierCancel() {
 	isCancelled := a.turn != nil && a.turn.ctx.Err() != nil
 	if isCancelled && !a.paused() { // until its answers are taken, a turn keeps its questions

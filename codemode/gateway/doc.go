@@ -22,8 +22,8 @@
 // well as those fields of a progress notification that the protocol defines. The exception is a
 // server's first result after a restart or an expired session: a text at its end warns the model
 // that the server may have lost its state. For a call of a program, the result of run_code has it.
-// Some clients show the model only the structured content of a result. That gets the warning too,
-// as the member keywaveWarning, if its schema allows it as [mcp.Client.Call] describes.
+// For clients that hide the text of a structured result, the structured content repeats the warning
+// in the member keywaveWarning, if its schema allows that: see [mcp.Client.Call].
 //
 // A client gets instructions only when it connects, so it lacks those of a server that has needed
 // more than 8 seconds to start, although that server's tools are added later.

@@ -114,8 +114,8 @@ func (a *answer) addOtherCalls(d delta) {
 
 func (a *answer) addChoice(c choice) {
 	a.firstChoice = cmp.Or(a.firstChoice, &c.Index)
-	// Some versions of LiteLLM number the parts of OpenAI's reasoning summary as if they were
-	// choices. A real second choice still shows in its text, its calls or its end.
+	// From some versions of LiteLLM, a piece of reasoning has the index of its part in the summary.
+	// A real second choice still shows in its text, its calls or its end.
 	if c.Index != *a.firstChoice && !c.onlyThinks() {
 		a.severalChoices = true
 		return

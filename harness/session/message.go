@@ -94,9 +94,9 @@ func (m Message) Text() string {
 // user repeats it.
 //
 // A turn that is [Turn.Stopped] gets a note of the user that says so, and a short answer of the
-// assistant that ends the task; tool/HOSTS.md has their words. They separate what was told before the
-// cancel from what was told after it. If nothing was told after it, the last message counts as the
-// new task. A host's own copy of the note takes the place of this one. If the next turn begins
+// assistant that ends the task; tool/HOSTS.md has their words. They separate what was told before
+// the cancel from what was told after it. If nothing was told after it, the last message counts as
+// the new task. A host's own copy of the note takes the place of this one. If the next turn begins
 // without a message, it resumes the task, and nothing is added.
 func (v *View) Messages() []Message {
 	c := conversation{cut: v.Cut, gapNote: stepsLeftOut}

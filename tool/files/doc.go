@@ -39,8 +39,8 @@
 // can all name the version that the model has read, as long as nothing but those edits has changed
 // the file since. That does not hold for a write, for a later message, or for nested calls such as
 // those of a program. If a message pauses for a late approval between two such edits, the second
-// fails too, and its error advises the model to leave out the version. Once an edit has succeeded,
-// a later one of its message with the same file and texts must name the current version, or none.
+// fails too, and its error advises the model to leave out the version. An edit that exactly repeats
+// a successful one of its message cannot use the older version either.
 //
 // A file that the tools have never read has no known version, so a write replaces it, whatever it
 // holds. If people or other agents work in the directory, call [Workspace.ProtectUnseen] to protect

@@ -114,8 +114,8 @@ func ReadConfig(file string) ([]Server, error) {
 // file itself is not relative to dir.
 //
 // The warnings name what the entries ask for and do not get. Show them to the user. A misspelled
-// name in a list such as disabledTools shows only when the server has listed its tools, so
-// [Server.Log] gets that warning.
+// name in a list such as disabledTools cannot be noticed before the server is connected, so that
+// warning goes to [Server.Log].
 func ReadConfigIn(dir, file string) (servers []Server, warnings []string, err error) {
 	c, err := openConfig(dir, file)
 	if err != nil {
