@@ -17,6 +17,9 @@ import (
 // "Claims that depend on earlier calls" in the package documentation. It can run while the bodies
 // of other calls do.
 //
+// body must return nothing that a later call changes, such as a slice or map of the tool's own
+// state. That call can run before done gets the result, so copy or encode such data in body.
+//
 // The context of body is cancelled when body returns. For work that must continue, see [Detach].
 //
 // done is called exactly once for each call, in the order of the calls, one at a time, and never

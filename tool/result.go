@@ -63,6 +63,8 @@ type Block struct {
 }
 
 // A File is an image, a sound or another file. It has Data, a URI, or both.
+//
+// Data is not copied, so a tool must not return a buffer that a later call changes.
 type File struct {
 	MediaType string `json:"mediaType,omitempty"`
 	URI       string `json:"uri,omitempty"`

@@ -160,6 +160,9 @@ func (o *Order) indexByArguments(c Call) int {
 // Run waits for the turn of c, and calls body. It returns the error of body, except [ErrResult], or
 // why body was not called. Retries keep their place if body makes them.
 //
+// The next conflicting call can start as soon as body returns. So the result must have nothing that
+// a later call changes: copy or encode the tool's own state within body.
+//
 // If the framework has interrupted the tool and will run it again, body must return an error that
 // wraps [exec.ErrPaused]. For later calls that conflict with it, Run then returns ErrPaused too. To
 // resume, expect all these calls in a new Order.

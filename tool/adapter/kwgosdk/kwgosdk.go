@@ -23,6 +23,20 @@
 // call. Middleware that was added before [Install] sees these tools/list requests. If middleware
 // serves a tool that is not listed, declare that tool by its exact name.
 //
+// # Results
+//
+// A tool can return its own state. The server encodes a result only after the call's claims have
+// ended, so the guard first copies the plain data in StructuredContent and Meta: maps, slices,
+// pointers and structs. Middleware around the guard gets the copy, which has the same Go types.
+//
+// The following are not copied. If a later call can change one of them, return a copy yourself:
+//
+//   - Content, and the other fields of the result.
+//   - Values that encode themselves, such as a json.RawMessage, a big.Int or an ordered map.
+//   - Structs that contain a lock or an atomic value, such as protobuf messages, with all their
+//     data, and the slices and maps that hold such structs by value.
+//   - Whatever a field refers to that JSON leaves out.
+//
 // # Tenants
 //
 // The guard sees the context values of middleware that is added after [Install]. Over HTTP, take
@@ -41,6 +55,7 @@ import (
 
 	"github.com/keywave-go/keywave/tool/adapter"
 	"github.com/keywave-go/keywave/tool/adapter/internal/hint"
+	"github.com/keywave-go/keywave/tool/adapter/internal/snapshot"
 	"github.com/keywave-go/keywave/tool/adapter/internal/wire"
 )
 
@@ -71,6 +86,7 @@ func (s *Server) middleware(next mcp.MethodHandler) mcp.MethodHandler {
 		facts.Repeat = len(r.Params.InputResponses) > 0 || r.Params.RequestState != ""
 		err = wire.Run(hint.With(ctx, facts), s.guard, call, func(ctx context.Context) error {
 			result, err = next(ctx, method, req)
+			result = detach(result)
 			return outcome(result, err)
 		})
 		if hint.IsRefusal(err) {
@@ -78,6 +94,18 @@ func (s *Server) middleware(next mcp.MethodHandler) mcp.MethodHandler {
 		}
 		return result, err
 	}
+}
+
+// detach returns a result that the next call cannot change while the server encodes it.
+func detach(result mcp.Result) mcp.Result {
+	r, _ := result.(*mcp.CallToolResult)
+	if r == nil {
+		return result
+	}
+	copied := *r // calls that overlap can return the same result
+	copied.StructuredContent = snapshot.Of(r.StructuredContent)
+	copied.Meta = snapshot.Of(r.Meta)
+	return &copied
 }
 
 // outcome tells the guard how a call has ended.

@@ -24,6 +24,20 @@
 // map Params.Arguments must run before the guard, and also set Params.RawArguments to nil.
 // Otherwise the guard claims the old path while the tool opens the new one, and edits can be lost.
 //
+// # Results
+//
+// A tool can return its own state. The server encodes a result only after the call's claims have
+// ended, so the guard first copies the plain data in StructuredContent and Meta: maps, slices,
+// pointers and structs. Middleware around the guard gets the copy, which has the same Go types.
+//
+// The following are not copied. If a later call can change one of them, return a copy yourself:
+//
+//   - Content, and the other fields of the result.
+//   - Values that encode themselves, such as a json.RawMessage, a big.Int or an ordered map.
+//   - Structs that contain a lock or an atomic value, such as protobuf messages, with all their
+//     data, and the slices and maps that hold such structs by value.
+//   - Whatever a field refers to that JSON leaves out.
+//
 // # Tenants
 //
 // The guard sees the context values of [server.WithHTTPContextFunc], and of middleware that was
@@ -45,6 +59,7 @@ import (
 
 	"github.com/keywave-go/keywave/tool/adapter"
 	"github.com/keywave-go/keywave/tool/adapter/internal/hint"
+	"github.com/keywave-go/keywave/tool/adapter/internal/snapshot"
 	"github.com/keywave-go/keywave/tool/adapter/internal/validate"
 	"github.com/keywave-go/keywave/tool/adapter/internal/wire"
 )
@@ -91,6 +106,7 @@ func (s *Server) middleware(next server.ToolHandlerFunc) server.ToolHandlerFunc 
 		})
 		err = wire.Run(ctx, s.guard, call, func(ctx context.Context) error {
 			result, err = next(ctx, r)
+			result = detach(result)
 			return outcome(result, err)
 		})
 		if hint.IsRefusal(err) {
@@ -98,6 +114,21 @@ func (s *Server) middleware(next server.ToolHandlerFunc) server.ToolHandlerFunc 
 		}
 		return result, err
 	}
+}
+
+// detach returns a result that the next call cannot change while the server encodes it.
+func detach(r *mcp.CallToolResult) *mcp.CallToolResult {
+	if r == nil {
+		return nil
+	}
+	copied := *r // calls that overlap can return the same result
+	copied.StructuredContent = snapshot.Of(r.StructuredContent)
+	if r.Meta != nil { // it encodes itself, so a snapshot would share it
+		meta := *r.Meta
+		meta.AdditionalFields = snapshot.Of(meta.AdditionalFields)
+		copied.Meta = &meta
+	}
+	return &copied
 }
 
 // outcome tells the guard how a call has ended.
