@@ -22,6 +22,12 @@ func (r *Report) Summary() []string {
 	if slices.ContainsFunc(r.Overlaps, Finding.usesServer) {
 		say("The times of MCP calls are the client's. They overlap too if the server, or keywave mcp, made a call wait.")
 	}
+	if r.claimsDisagree {
+		say("keywave ran calls together that conflict by your rules. Either a tool claims too little, or its rule claims too much.")
+	}
+	if r.Unchecked > 0 {
+		all = append(all, r.askToCheck())
+	}
 	if r.Unclear > 0 {
 		say("In %s, an unknown tool or a command that may write ran beside other calls. The logs do not say what it used.",
 			count(r.Unclear, "other message"))
@@ -48,6 +54,8 @@ func (r *Report) Summary() []string {
 	say("The rolling pool, which runs every write alone, would have taken %s for the same calls. "+
 		"keywave, which delays only conflicting calls, would have taken %s.", timeline.Short(w.Rolling), timeline.Short(w.Keyed))
 	switch saved := w.Recorded - w.Keyed; {
+	case saved < -clearly && r.claimsDisagree:
+		say("That is longer than recorded, because both keep apart the calls that conflict by your rules.")
 	case saved < -clearly:
 		say("That is longer than recorded: both run unknown tools and commands that may write alone, and the agent did not.")
 	case saved < max(clearly, (w.Recorded+w.Single)/100) && len(r.unknown) == 0:
@@ -66,6 +74,19 @@ func (r *Report) Summary() []string {
 func (r *Report) askForRules() string {
 	return fmt.Sprintf("These tools count as running alone, because no rule fits them: %s. "+
 		"keywave may be faster if you say what they use, with --rules FILE.", r.unknownTools())
+}
+
+func (r *Report) askToCheck() string {
+	var tools []string
+	for i, name := range r.uncheckedTools {
+		if i == namedUnknown {
+			name = "and others"
+		}
+		tools = append(tools, fmt.Sprintf("%.100s", name))
+	}
+	return fmt.Sprintf("In %s, keywave ran calls together whose claims are unchecked. To check them, pass --rules FILE "+
+		"with a rule for each of these names that fits the arguments and says what the tool uses: %s.",
+		count(r.Unchecked, "message"), strings.Join(tools, ", "))
 }
 
 // unknownTools lists the tools without a rule, and those whose rule does not fit, with the reason.
@@ -101,6 +122,9 @@ func (r *Report) headline() string {
 		return "The logs do not say when calls started, so they cannot show whether conflicting calls overlapped."
 	case r.Judged == 0:
 		return "The logs do not show whether conflicting calls overlapped."
+	case r.Unchecked > 0: // those that could be judged may be just the ones whose calls ran one by one
+		return fmt.Sprintf("The logs do not show whether conflicting calls overlapped in %d of %s with several calls. "+
+			"In the rest, they did not.", r.Several-r.Judged, count(r.Several, "message"))
 	}
 	return "No overlap of calls that conflict was found. " + scope
 }

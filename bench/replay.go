@@ -34,6 +34,10 @@ type Report struct {
 	Unclear  int       `json:"unclear"` // messages in which a command or an unknown tool ran beside other calls
 	NoStart  int       `json:"noStart"` // messages with several calls whose log does not say when they started
 
+	// Unchecked counts the messages in keywave's own logs whose calls ran together, and which the
+	// rules cannot judge: see [ReplayWith]. They do not count as Judged.
+	Unchecked int `json:"unchecked,omitempty"`
+
 	Waits Waits `json:"waits"`
 
 	// EquallyLong says that Waits is about a provider's messages, which have no times. Each call
@@ -59,6 +63,9 @@ type Report struct {
 	Unread []string `json:"unread,omitempty"`
 
 	untimedLacksRules bool // a provider's message has a call that no rule fits
+
+	claimsDisagree bool     // one of the Overlaps is in a log of keywave
+	uncheckedTools []string // the first ones that have made a message count as Unchecked
 
 	untimed Waits  // of a provider's messages
 	unknown []Call // a call of each of the first tools that count in Waits without a fitting rule
@@ -134,6 +141,10 @@ func ReplaySeq(messages iter.Seq[*transcript.Message], limit, keep int) *Report 
 // rule "*" fits only tools about which nothing else is known. In a provider's messages, only the
 // first of these three forms counts, and no tool is known by its name except shells.
 //
+// In keywave's own logs, only the given rules can show that two calls conflict. Both tools need a
+// rule that says what they use, and neither "*" nor the last two forms above count. A conflict
+// between two servers counts only if the rules name those servers.
+//
 // If a log does not say when calls started, the calls that only read are taken to have started
 // together. So the gain comes out too low if the agent ran those one by one.
 func ReplayWith(messages iter.Seq[*transcript.Message], limit, keep int, declared rules.Rules) *Report {
@@ -146,7 +157,8 @@ func ReplayWith(messages iter.Seq[*transcript.Message], limit, keep int, declare
 		if seen[id] || older[id] {
 			r.Copies++
 		} else {
-			r.add(m, tools.calls(m), limit, keep)
+			calls, v := tools.calls(m)
+			r.add(m, calls, v, limit, keep)
 		}
 		if seen[id] = true; len(seen) == remembered {
 			seen, older = map[uint64]bool{}, seen
@@ -174,7 +186,7 @@ func identity(m *transcript.Message) string {
 	return id.String()
 }
 
-func (r *Report) add(m *transcript.Message, calls []Call, limit, keep int) {
+func (r *Report) add(m *transcript.Message, calls []Call, v verdict, limit, keep int) {
 	r.Messages++
 	for _, c := range m.Calls {
 		if len(c.Made) > 0 {
@@ -209,14 +221,19 @@ func (r *Report) add(m *transcript.Message, calls []Call, limit, keep int) {
 			r.Faster = found(r.Faster, strings.Join(names(calls), ", "), m, calls, saved, keep)
 		}
 	}
-	overlap, unclear, known := overlaps(m, calls)
 	switch {
-	case overlap != "":
+	case v.overlap != "":
 		r.Judged++
-		r.Overlaps = found(r.Overlaps, overlap, m, calls, 0, keep)
-	case !known:
+		r.Overlaps = found(r.Overlaps, v.overlap, m, calls, 0, keep)
+		r.claimsDisagree = r.claimsDisagree || m.Agent == ofKeywave
+	case v.lacksTimes:
 		r.NoStart++
-	case unclear:
+	case len(v.unchecked) > 0:
+		r.Unchecked++
+		for _, tool := range v.unchecked {
+			r.uncheckedTools = withName(r.uncheckedTools, tool)
+		}
+	case v.isUnclear:
 		r.Unclear++
 	default:
 		r.Judged++
@@ -367,25 +384,37 @@ func ranTogether(a, b *transcript.Call) bool {
 	return !a.Started.IsZero() && !b.Started.IsZero() && a.Started.Before(b.Ended) && b.Started.Before(a.Ended)
 }
 
-// overlaps describes the first two calls that conflict and ran at the same time. Unclear says that an exclusive call ran beside
-// another one, and known that the log says when calls started.
-func overlaps(m *transcript.Message, calls []Call) (text string, unclear, known bool) {
-	known = true
+// A verdict says what is known about the calls of a message that ran at the same time.
+type verdict struct {
+	overlap    string   // describes the first two of them that conflict
+	isUnclear  bool     // one of them is exclusive
+	unchecked  []string // in a log of keywave, the tools that the user's rules cannot judge
+	lacksTimes bool     // the log does not say when each call ran
+}
+
+func (v *verdict) noteOverlap(a, b *transcript.Call, claim plan.Claim) {
+	if v.overlap == "" {
+		resource, _, _ := strings.Cut(claim.Key, "/")
+		v.overlap = fmt.Sprintf("%s and %s of one %s", a.Name, b.Name, resource)
+	}
+}
+
+// overlaps judges the calls of another agent.
+func overlaps(m *transcript.Message, calls []Call) (v verdict) {
 	for i, c := range m.Calls {
-		known = known && !c.Started.IsZero() && (!c.Ended.IsZero() || m.Agent == "keywave")
+		v.lacksTimes = v.lacksTimes || c.Started.IsZero() || c.Ended.IsZero()
 		for j, before := range m.Calls[:i] {
 			if !ranTogether(before, c) {
 				continue
 			}
 			claim, _, conflict := shared(calls[j].class, calls[i].class)
 			switch {
-			case conflict && text == "":
-				resource, _, _ := strings.Cut(claim.Key, "/")
-				text = fmt.Sprintf("%s and %s of one %s", before.Name, c.Name, resource)
+			case conflict:
+				v.noteOverlap(before, c, claim)
 			case plan.Conflict(calls[i].class, calls[j].class) && !elsewhere.MatchString(c.Name) && !elsewhere.MatchString(before.Name):
-				unclear = true
+				v.isUnclear = true
 			}
 		}
 	}
-	return text, unclear, known
+	return v
 }

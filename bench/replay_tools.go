@@ -44,17 +44,22 @@ func (t *recordedTools) close() {
 	}
 }
 
-func (t *recordedTools) calls(m *transcript.Message) []Call {
+// calls classifies the calls of a message, and judges those that ran together.
+func (t *recordedTools) calls(m *transcript.Message) ([]Call, verdict) {
 	calls := make([]Call, len(m.Calls))
 	if len(calls) == 1 { // there is nothing to compare it with
-		return calls
+		return calls, verdict{}
 	}
 	for i, c := range m.Calls {
 		class, err := t.classify(m, c)
 		calls[i] = Call{Name: c.Name, Detail: detail(c.Arguments), class: class, unfit: err}
 	}
-	if m.Agent == "keywave" {
+	var v verdict
+	if m.Agent == ofKeywave && hasStarts(m) {
 		trustOverlaps(m, calls)
+		v = t.checkClaims(m, calls)
+	} else {
+		v = overlaps(m, calls)
 	}
 	for i := range calls {
 		for j := range i {
@@ -63,25 +68,7 @@ func (t *recordedTools) calls(m *transcript.Message) []Call {
 			}
 		}
 	}
-	return calls
-}
-
-// trustOverlaps corrects the guesses about calls that keywave ran together. It had classified them
-// with the real tools and files, and found no conflict.
-func trustOverlaps(m *transcript.Message, calls []Call) {
-	for i := range calls {
-		for j := range i {
-			if !ranTogether(m.Calls[j], m.Calls[i]) {
-				continue
-			}
-			if calls[j].class.Exclusive() {
-				calls[j].class = plan.Free()
-			}
-			if plan.Conflict(calls[j].class, calls[i].class) {
-				calls[i].class = plan.Free()
-			}
-		}
-	}
+	return calls, v
 }
 
 // shells are the agents' tools that run a command in bash or a shell like it.

@@ -42,8 +42,8 @@ func TestLogsOfKeywaveAreTakenAtTheirWord(t *testing.T) {
 	m := message("1", "shell - 0 2", "own_tool - 0 2", "edit - 0 2", "edit - 0 2")
 	m.Agent, m.Calls[2].Arguments, m.Calls[3].Arguments = "keywave", `{"path": "a"}`, `{"path": "A"}`
 	r := Replay([]*transcript.Message{m}, 8)
-	assert.Equal(t, "No overlap of calls that conflict was found. "+
-		"The logs have enough detail for 1 of 1 message with several calls.", r.Summary()[0])
+	assert.Empty(t, r.Overlaps)
+	assert.Equal(t, 1, r.Unchecked)
 	assert.Equal(t, r.Waits.Recorded, r.Waits.Keyed)
 }
 

@@ -43,7 +43,7 @@ func TestReplayFollowsALinkToADirectory(t *testing.T) {
 	symlink(t, dir, filepath.Join(dir, "loop"))
 	out, err := keywave(t, "replay", link)
 	require.NoError(t, err)
-	assert.Contains(t, out, "enough detail for 1 of 1 message with several calls.")
+	assert.Contains(t, out, "In 1 message, keywave ran calls together")
 	assert.Contains(t, out, "old.jsonl.zst: it is compressed")
 }
 

@@ -1,0 +1,85 @@
+package bench
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/keywave-go/keywave/bench/transcript"
+	"github.com/keywave-go/keywave/tool/rules"
+)
+
+var writesBin = rules.WritesKey("bins", "filePath")
+
+func replayOwn(declared rules.Rules, messages ...*transcript.Message) *Report {
+	for _, m := range messages {
+		m.Agent = "keywave"
+	}
+	return ReplayWith(slices.Values(messages), 8, 0, declared)
+}
+
+func TestOnlyTheUsersRulesJudgeCallsThatKeywaveRanTogether(t *testing.T) {
+	for _, c := range []struct{ rules, calls, want string }{
+		{"put", "put a,put a", "overlap"},
+		{"put_*", "put_x a,put_y a", "overlap"},
+		{"put", "s__put a,mcp__s__put a", "overlap"},
+		{"put", "other a,bulk_put a,put a,put a", "overlap"},
+		{"put s__put t__put", "s__put a,t__put a", "overlap"},
+		{"s__* t__*", "s__put a,t__put a", "overlap"},
+		{"edit", "edit a,edit a", "overlap"},
+		{"put", "put a,put b", "none"},
+		{"put", "s__put a,t__put b", "none"},
+		{"put", "s__put a,t__put a", "s__put, t__put"},
+		{"put", "put a,t__put a", "put, t__put"},
+		{"put", "put a,bulk_put a", "bulk_put"},
+		{"put", "task a,put a", "task"},
+		{"put", "alone a,unfit a,put a", "alone, unfit"},
+		{"e* sh*", "edit a,edit a,shell a", "edit, shell"},
+		{"*", "a a,b a,c a,d a,e a,f a,g a", "a, b, c, d, e, and others"},
+	} {
+		declared := rules.Rules{"alone": {}, "unfit": rules.WritesKey("bins", "missing")}
+		for name := range strings.FieldsSeq(c.rules) {
+			declared[name] = writesBin
+		}
+		var calls []string
+		for call := range strings.SplitSeq(c.calls, ",") {
+			calls = append(calls, call+" 0 1")
+		}
+		r := replayOwn(declared, message("1", calls...))
+		counts, summary := []int{r.Judged, len(r.Overlaps), r.Unchecked}, strings.Join(r.Summary(), " ")
+		switch c.want {
+		case "overlap":
+			assert.Equal(t, []int{1, 1, 0}, counts, c)
+			assert.Regexp(t, "claims too little.*longer than recorded, because", summary, c)
+		case "none":
+			assert.Equal(t, []int{1, 0, 0}, counts, c)
+			assert.NotRegexp(t, "claims too little|unchecked", summary, c)
+		default:
+			assert.Equal(t, []int{0, 0, 1}, counts, c)
+			assert.Regexp(t, `^The logs do not show.*--rules FILE.*: `+c.want+`\.`, summary, c)
+		}
+	}
+}
+
+func TestOneCleanMessageDoesNotClearTheUncheckedOnes(t *testing.T) {
+	serial, parallel := message("1", "put a 1 2", "put a 2 3", "put a 0 1"), message("2", "put a 0 1", "put b 0 1")
+	assert.Contains(t, replayOwn(nil, serial, parallel).Summary()[0], "do not show whether conflicting calls overlapped in 1 of 2")
+	assert.Regexp(t, "^No overlap.*2 of 2", replayOwn(rules.Rules{"put": writesBin}, serial, parallel).Summary()[0])
+}
+
+func TestCallsThatRanWhenTheLogEndedAreChecked(t *testing.T) {
+	m := message("1", "put a 0 1", "put a 2 3")
+	m.Calls[0].Ended = time.Time{}
+	assert.Len(t, replayOwn(rules.Rules{"put": writesBin}, m).Overlaps, 1)
+	m.Calls[0].Started = time.Time{}
+	assert.Equal(t, 1, replayOwn(rules.Rules{"put": writesBin}, m).NoStart)
+}
+
+func TestAnotherAgentsOverlapIsNotBlamedOnClaims(t *testing.T) {
+	r := Replay([]*transcript.Message{message("1", "edit a 0 1", "edit a 0 1")}, 8)
+	assert.Len(t, r.Overlaps, 1)
+	assert.NotContains(t, strings.Join(r.Summary(), " "), "your rules")
+}
