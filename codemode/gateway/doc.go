@@ -42,6 +42,9 @@
 // later are not offered. On version 2 of Python's SDK, it gets no roots either. With that version,
 // both work through the relay if the client uses 2026-07-28.
 //
+// The answer to server/discover waits for slow servers, so a client may give up on it and send
+// initialize. Its revision is therefore decided by the request that follows server/discover.
+//
 // # Roots and revision 2026-07-28
 //
 // A server on an older revision can ask for the client's roots at any time, but a client can answer

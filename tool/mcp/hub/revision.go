@@ -24,6 +24,17 @@ func isSessionless(meta sdk.Meta) bool {
 	return revision >= sessionless
 }
 
+// keepRevisionOpen keeps the SDK from fixing the client's revision at a server/discover request.
+// A client that has waited too long for the answer sends initialize, which the SDK would then refuse
+// as a duplicate. It records no revision that it does not know, and takes that of the next request.
+func keepRevisionOpen(discover sdk.Request) {
+	discover.GetParams().GetMeta()[sdk.MetaKeyProtocolVersion] = ""
+}
+
+// hasRevision reports whether the client has chosen its revision. Until then, the SDK would send it
+// notifications and requests that the newer ones forbid.
+func hasRevision(client *sdk.ServerSession) bool { return client.InitializeParams() != nil }
+
 // convertOutputSchemas removes each output schema that is not that of an object, and the booleans
 // in the others. An older client would reject the whole list because of one.
 func convertOutputSchemas(tools []*sdk.Tool) {

@@ -77,9 +77,10 @@ const readyTime = 8 * time.Second
 func (s *session) start(method string, r sdk.Request) {
 	s.capabilities = capabilitiesOf(r)
 	s.Servers = slices.Clone(s.Servers)
+	client := r.GetSession().(*sdk.ServerSession)
 	canInitialize := method == "initialize" || method == "server/discover"
 	if canInitialize && hasRoots(s.capabilities) {
-		s.roots.client = r.GetSession().(*sdk.ServerSession)
+		s.roots.client = client
 	}
 	for i := range s.Servers {
 		server := &s.Servers[i]
@@ -109,7 +110,7 @@ func (s *session) start(method string, r sdk.Request) {
 			s.Inform(note)
 		}
 	}
-	go s.watch(s.tools.Changed())
+	go s.watch(client, s.tools.Changed())
 }
 
 // capabilitiesOf returns those of the client that has sent a request, or nil.
@@ -150,6 +151,9 @@ func (s *session) handle(next sdk.MethodHandler) sdk.MethodHandler {
 		if call, ok := r.(*sdk.CallToolRequest); ok {
 			return s.run(ctx, call)
 		}
+		if method == "server/discover" {
+			keepRevisionOpen(r)
+		}
 		result, err := next(ctx, method, r)
 		if err != nil {
 			return nil, err
@@ -172,7 +176,9 @@ func (s *session) handle(next sdk.MethodHandler) sdk.MethodHandler {
 
 // prepare does what the servers need before a message of the client is handled.
 func (s *session) prepare(method string, r sdk.Request) error {
-	if method == "ping" {
+	// These must not start the servers, because they do not say whether the client has roots. A
+	// cancel comes first if the client gave up on server/discover before keywave had started.
+	if method == "ping" || method == "notifications/cancelled" {
 		return nil
 	}
 	s.started.Do(func() { s.start(method, r) })

@@ -38,7 +38,7 @@ func (s *session) ready(ctx context.Context) error {
 
 // watch tells the client when the tools change. The SDK has no method for that, but does it when a
 // tool is added. The client does not see this tool, because handle replaces the list.
-func (s *session) watch(changed <-chan struct{}) {
+func (s *session) watch(client *sdk.ServerSession, changed <-chan struct{}) {
 	for {
 		select {
 		case <-changed:
@@ -46,6 +46,9 @@ func (s *session) watch(changed <-chan struct{}) {
 			return
 		}
 		changed = s.tools.Changed()
+		if !hasRevision(client) { // it has not listed the tools yet, so it misses nothing
+			continue
+		}
 		s.server.AddTool(&sdk.Tool{Name: programTool, InputSchema: json.RawMessage(`{"type":"object"}`)}, nil)
 	}
 }
