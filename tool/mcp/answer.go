@@ -3,6 +3,7 @@ package mcp
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"sync"
 	"sync/atomic"
 
@@ -19,6 +20,7 @@ type answer struct {
 	awaited  context.Context // is done when it has come, or is no longer wanted
 	end      context.CancelFunc
 	response atomic.Pointer[jsonrpc.Response]
+	quotes   atomic.Pointer[link.Quotes] // for the latest request of the call
 }
 
 type answerKey struct{}
@@ -67,11 +69,18 @@ func canTap(t sdk.Transport) bool {
 
 func (t *tap) Write(ctx context.Context, m jsonrpc.Message) error {
 	r, isRequest := m.(*jsonrpc.Request)
+	if !isRequest || !r.IsCall() {
+		return t.Connection.Write(ctx, m)
+	}
+	var quotes *link.Quotes
+	if strays := t.owner.strays; strays != nil {
+		quotes = strays.Expect(fmt.Sprint(r.ID.Raw()), r.Method) // the SDK's ids are integers
+	}
 	switch a := answerOf(ctx); {
-	case !isRequest:
 	case r.Method == "tools/list":
 		t.listeners.Store(r.ID, t.keepSchemas)
 	case r.Method == "tools/call" && a != nil:
+		a.quotes.Store(quotes)
 		t.listeners.Store(r.ID, a.offer)
 		context.AfterFunc(a.awaited, func() { t.listeners.Delete(r.ID) })
 		defer order.ReportSent(ctx)

@@ -112,7 +112,8 @@ func (s *server) send(ctx context.Context, t *sdk.Tool, params *sdk.CallToolPara
 	}
 	ctx, answer := expectAnswer(ctx)
 	defer answer.end()
-	announced, strayMark := s.announced.Load(), c.strays.Mark()
+	defer func() { answer.quotes.Load().Close() }()
+	announced := s.announced.Load()
 	result, err := c.callTool(ctx, params)
 	order.ReportSent(ctx) // if it was cancelled before it was written
 	if response := answer.response.Load(); response != nil && response.Error == nil {
@@ -141,7 +142,7 @@ func (s *server) send(ctx context.Context, t *sdk.Tool, params *sdk.CallToolPara
 	if cause == nil && failure != nil {
 		return nil, fmt.Errorf("%w (%s)", s.lost(), failure.Cause)
 	}
-	return nil, c.strays.Mention(cmp.Or(cause, s.lost()), strayMark)
+	return nil, answer.quotes.Load().Mention(cmp.Or(cause, s.lost()))
 }
 
 // mayChange reports whether a call can do more than read.

@@ -31,7 +31,7 @@ type connection struct {
 	client  *sdk.Client
 	process *process     // nil without a Command
 	remote  *link.Remote // nil without a URL
-	strays  *link.Strays
+	strays  *link.Strays // nil with a Transport
 	tapped  bool
 	schemas sync.Map // the json.RawMessage of each tool, while the list is read
 
@@ -113,7 +113,7 @@ var errStateless = errors.New("it has no sessions")
 // open begins a session and reads the list of tools. The connection must also be closed after an
 // error.
 func (s *server) open(version string) (c *connection, err error) {
-	c = &connection{server: s, client: s.newClient(), strays: new(link.Strays)}
+	c = &connection{server: s, client: s.newClient()}
 	c.current, c.retire = context.WithCancel(context.Background())
 	c.ctx, c.end = context.WithCancelCause(s.client.ctx)
 	defer time.AfterFunc(startTime, func() { c.end(fmt.Errorf("it has not answered within %v", startTime)) }).Stop()

@@ -33,10 +33,9 @@ func (c *connection) openTransport() (_ sdk.Transport, err error) {
 		return nil, err
 	}
 	reader := link.Reader{Peer: link.TheServer, Limit: link.MaxDecoded, Warn: s.logProblem}
-	if c.remote != nil { // it reads the server's messages first
-		c.strays = c.remote.Strays()
-	} else {
-		reader.Strays = c.strays
+	c.strays = reader.WatchStrays(lines)
+	c.strays.Withheld = func(text string) {
+		s.Log.Warn("an error does not say which of several requests it is about", "error", text)
 	}
 	end := func(error) { _ = lines.End() }
 	return &link.Transport{In: lines, Out: lines, Reader: reader, Close: end}, nil

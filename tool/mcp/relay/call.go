@@ -67,7 +67,9 @@ func (r *relay) sendInTurn(ctx context.Context, q *request, m link.Message) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.stopWaiting(q)
-		q.sent, q.strayMark = r.isOpen(q), r.strays.Mark()
+		if r.isOpen(q) {
+			r.markSent(q)
+		}
 		return q.sent
 	})
 	q.call.ticket.Sent()

@@ -37,7 +37,7 @@ type relay struct {
 	toClient, toServer *outbox
 	tasks              sync.WaitGroup // calls, and responses that are not queued yet
 	progress           chan struct{}  // a request was sent or closed
-	strays             link.Strays
+	strays             *link.Strays
 
 	mu        sync.Mutex
 	ended     bool
@@ -69,6 +69,8 @@ func (r *relay) run(parent context.Context, in io.Reader, out io.Writer) (err er
 	r.progress = make(chan struct{}, 1)
 	r.toClient = newOutbox(client, out, func(err error) { dropClient(fmt.Errorf("write to the client: %w", err)) })
 	r.toServer = newOutbox(ctx, r.server, func(err error) { stop(fmt.Errorf("write to the server: %w", err)) })
+	fromServer := r.reader(link.TheServer, r.toServer)
+	r.strays = fromServer.WatchStrays(r.server)
 
 	go func() {
 		if err := r.reader(link.TheClient, r.toClient).Each(in, r.fromClient); err != nil {
@@ -78,8 +80,6 @@ func (r *relay) run(parent context.Context, in io.Reader, out io.Writer) (err er
 	}()
 	var reader sync.WaitGroup
 	reader.Go(func() {
-		fromServer := r.reader(link.TheServer, r.toServer)
-		fromServer.Strays = &r.strays
 		if err := fromServer.Each(r.server, r.fromServer); err != nil {
 			stop(fmt.Errorf("read from the server: %w", err))
 		}

@@ -16,9 +16,9 @@ type request struct {
 	id, method string
 	call       *call // nil for other methods
 	sent       bool
-	strayMark  int  // of relay.strays, when it was sent
-	unwanted   bool // the client expects no response any more
-	size       int  // of a call, while it waits
+	quotes     *link.Quotes // nil until it is sent
+	unwanted   bool         // the client expects no response any more
+	size       int          // of a call, while it waits
 	timer      *time.Timer
 }
 
@@ -42,10 +42,12 @@ func (r *relay) open(m link.Message) *link.Failure {
 	case m.IsCall() && r.waiting+len(m.Line) > link.MaxWaiting:
 		return link.TooMuchWaiting()
 	}
-	q := &request{id: m.ID, method: m.Method, sent: !m.IsCall(), strayMark: r.strays.Mark()}
+	q := &request{id: m.ID, method: m.Method}
 	r.requests[m.ID] = q
 	if m.IsCall() {
 		r.startCall(q, m)
+	} else {
+		r.markSent(q)
 	}
 	return nil
 }
@@ -53,6 +55,12 @@ func (r *relay) open(m link.Message) *link.Failure {
 // The callers of the following methods hold r.mu.
 
 func (r *relay) isOpen(q *request) bool { return r.requests[q.id] == q }
+
+// markSent is called just before a request is written to the server.
+func (r *relay) markSent(q *request) {
+	q.sent = true
+	q.quotes = r.strays.Expect(q.id, q.method)
+}
 
 // watchQuestions breaks a circle: the server asks the client something during a call, and the
 // client makes a conflicting call to find the answer. Nothing in the protocol tells such a call
@@ -108,7 +116,7 @@ func (r *relay) refuse(q *request, cause error) {
 		failure := link.Failure{Outcome: link.NotRun, Cause: cause.Error()}
 		if q.sent {
 			failure.Outcome = link.Unknown
-			failure.Cause = r.strays.Mention(cause, q.strayMark).Error()
+			failure.Cause = q.quotes.Mention(cause).Error()
 		}
 		r.tasks.Go(func() { r.toClient.put(failure.Line(q.id), nil) })
 	}
@@ -120,6 +128,7 @@ func (r *relay) close(q *request) {
 		return
 	}
 	delete(r.requests, q.id)
+	q.quotes.Close()
 	r.stopWaiting(q)
 	if q.call != nil {
 		delete(r.noticed, q.call.progressToken)

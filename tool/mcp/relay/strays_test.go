@@ -26,3 +26,31 @@ func TestAnErrorWithoutAnIDIsQuotedWhenTheServerEnds(t *testing.T) {
 		assert.NotContains(w, got, "earlier")
 	})
 }
+
+func TestAnErrorThatCanBeAboutAnotherRequestIsOnlyPassedOn(t *testing.T) {
+	const stray = `{"jsonrpc":"2.0","id":null,"error":{"message":"private"}}`
+	const cancel = `{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":1}}`
+	for _, c := range []struct{ hadError, isCancelled, isQuoted bool }{{}, {isCancelled: true}, {true, true, true}} {
+		inWorld(t, noRules(), func(w *world) {
+			w.client.say(ask(1, "resources/read"))
+			w.serverGets(ask(1, "resources/read"))
+			if c.hadError {
+				w.server.say(stray)
+				w.client.got()
+			}
+			if c.isCancelled {
+				w.client.say(cancel)
+				w.serverGets(cancel)
+			}
+			w.client.say(toolCall(2, "a"))
+			w.serverGets(toolCall(2, "a"))
+			w.server.say(stray)
+			assert.Equal(w, []string{stray}, w.client.got())
+
+			w.server.End()
+			got := strings.Join(w.client.got(), "\n")
+			assert.Contains(w, got, "may have had an effect")
+			assert.Equal(w, c.isQuoted, strings.Contains(got, "private"), "%+v", c)
+		})
+	}
+}

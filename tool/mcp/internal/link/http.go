@@ -111,23 +111,22 @@ func (r *Remote) End() error {
 	return nil
 }
 
-// Strays returns the errors without an id that the server has sent.
-func (r *Remote) Strays() *Strays { return &r.strays }
-
 func (r *Remote) exchangeOf(id string) *exchange {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.pending[id]
 }
 
-// receive passes on a body, or the data of an event.
-func (r *Remote) receive(data frame) {
-	reader := Reader{Peer: TheServer, Warn: r.address.Warn, Strays: &r.strays}
+// receive passes on a body, or the data of an event. posted has the requests in whose HTTP response
+// that came, and is nil for the stream of the session.
+func (r *Remote) receive(data frame, posted []*Quotes) {
+	reader := Reader{Peer: TheServer, Warn: r.address.Warn}
 	reader.Reply = func(line []byte) { _, _ = r.Write(line) }
 	packet, usable := reader.check(asLine(data))
 	if !usable {
 		return
 	}
+	r.strays.note(packet, posted)
 	var completed []*exchange
 	forClient := true
 	for _, m := range packet.Messages {

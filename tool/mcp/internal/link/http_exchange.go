@@ -22,8 +22,9 @@ type exchange struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 	line    []byte
-	message Message  // the first one in the line
-	ids     []string // of the requests
+	message Message   // the first one in the line
+	ids     []string  // of the requests
+	quotes  []*Quotes // for each of them
 
 	underway     chan struct{} // is closed when the next line may follow
 	markUnderway func()
@@ -46,6 +47,7 @@ func (r *Remote) newExchange(packet Packet) *exchange {
 	for _, m := range packet.Messages {
 		if m.IsRequest() {
 			x.ids = append(x.ids, m.ID)
+			x.quotes = append(x.quotes, r.strays.Expect(m.ID, m.Method))
 			r.pending[m.ID] = x
 		}
 	}
@@ -70,6 +72,9 @@ func (r *Remote) ownRequest(method, params string, timeout time.Duration) *excha
 func (x *exchange) finish() (open []string) {
 	x.markUnderway()
 	time.AfterFunc(shortWait, x.cancel) // a stream that ends by itself keeps its connection
+	for _, quotes := range x.quotes {
+		quotes.Close()
+	}
 	r := x.remote
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -93,18 +98,22 @@ func (x *exchange) isAnswered() bool {
 
 // run delivers a line of the client, and sees that each request gets a response.
 func (x *exchange) run() {
-	strayMark := x.remote.strays.Mark()
 	failure := x.deliver()
 	if failure != nil && failure.answer != nil {
-		x.remote.receive(frame{data: failure.answer.Line})
+		x.remote.receive(frame{data: failure.answer.Line}, x.quotes)
 	}
 	open := x.finish()
 	if failure == nil || x.isAnswered() || x.ctx.Err() != nil {
 		return
 	}
-	failure.Cause = x.remote.strays.Mention(errors.New(failure.Cause), strayMark).Error()
+	for _, quotes := range x.quotes {
+		failure.Cause = quotes.Mention(errors.New(failure.Cause)).Error()
+	}
 	x.remote.address.Warn(failure.Error())
 	for _, id := range open {
+		if failure.Outcome == NotRun {
+			x.remote.strays.forget(id)
+		}
 		_, _ = x.remote.out.Write(failure.Line(id))
 	}
 }
@@ -218,7 +227,9 @@ func (x *exchange) readStream(body io.ReadCloser, s *session) *Failure {
 	events := stream{limit: r.address.Limit}
 	for {
 		err := events.read(body, func(e event) bool {
-			r.receiveEvent(e)
+			if e.isMessage() {
+				r.receive(e.data, x.quotes)
+			}
 			return !x.isAnswered()
 		})
 		if x.isAnswered() {
@@ -244,7 +255,7 @@ func (x *exchange) readBody(body io.ReadCloser) *Failure {
 		return failed(Unknown, err)
 	}
 	beginning := bytes.Clone(data.data[:min(len(data.data), 200)]) // receive changes the data
-	x.remote.receive(data)
+	x.remote.receive(data, x.quotes)
 	if x.isAnswered() {
 		return nil
 	}

@@ -26,6 +26,8 @@ type event struct {
 	data     frame
 }
 
+func (e event) isMessage() bool { return e.name == "" || e.name == "message" }
+
 func (s *stream) nextEvent() event { return event{id: s.lastID, data: frame{limit: s.limit}} }
 
 // read visits the events with data, until the visitor returns false.
@@ -110,10 +112,10 @@ func (r *Remote) openStream(ctx context.Context, s *session, lastID string) (io.
 	return nil, errNoStream
 }
 
-// receiveEvent is a visitor that always wants more.
+// receiveEvent is the visitor for the stream of a session. It always wants more.
 func (r *Remote) receiveEvent(e event) bool {
-	if e.name == "" || e.name == "message" {
-		r.receive(e.data)
+	if e.isMessage() {
+		r.receive(e.data, nil)
 	}
 	return true
 }

@@ -83,7 +83,7 @@ type Reader struct {
 	Reply func(line []byte)    // sends an error to the peer
 	Other func(line []byte)    // gets the other lines of a server; it can be nil
 
-	Strays *Strays // gets the errors without an id; it can be nil
+	Strays *Strays // sees all that [Reader.Each] reads; it can be nil
 }
 
 // Each visits the packets, which the visitor may keep, until the input ends or it returns false.
@@ -92,6 +92,9 @@ func (r Reader) Each(from io.Reader, visit func(Packet) bool) error {
 	for {
 		line, err := readLine(buffered, r.Limit)
 		packet, usable := r.check(line)
+		if r.Strays != nil {
+			r.Strays.note(packet, nil)
+		}
 		if usable && !visit(packet) || err == io.EOF {
 			return nil
 		}
@@ -111,9 +114,6 @@ func (r Reader) check(line frame) (Packet, bool) {
 	}
 	packet, bad := line.parse()
 	if bad == nil {
-		if r.Strays != nil {
-			r.Strays.note(packet)
-		}
 		return packet, true
 	}
 	if unfinished && bad.isResponse() { // the peer has died while it wrote, which says more
