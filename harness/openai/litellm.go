@@ -97,9 +97,10 @@ func namesSigned(err error) bool {
 	return namesList || namesFields || refusesReasoning.MatchString(body)
 }
 
-// mayRefuseSigned reports whether the signed reasoning can be the cause of an error. Providers
-// refuse it in any words, and a proxy can change their status, so it only rules out known causes.
-func mayRefuseSigned(err error) bool {
+// mayRefuseReasoning reports whether signed reasoning or a placeholder can have caused an error.
+// Providers refuse them in any words, and a proxy can change their status, so it only rules out
+// known causes.
+func mayRefuseReasoning(err error) bool {
 	s, ok := errors.AsType[*serverError](err)
 	if !ok {
 		return errors.Is(err, errEnded) // a proxy can turn an error into an empty stream

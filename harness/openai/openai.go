@@ -78,6 +78,12 @@
 //   - If none of these helps, the ids of calls are sent as nine letters or digits, as Mistral's models
 //     demand. The log keeps the original ids.
 //
+// A gateway can move from a provider that demands placeholders to one that refuses them. So a request
+// with placeholders is tried without them before it is given up, or at once if the error is about
+// reasoning. If that helps, all sessions leave them out until they are demanded again. If not, it
+// costs up to two more requests. There is no such try after a broken connection, or after an error
+// about the key, the credit, the model's name, the rate, the length or a provider's policy.
+//
 // If the server refuses an image, those that came since the model's last answer are replaced by a
 // notice, because servers seldom say which one they mean. If that does not help, the older images
 // are replaced instead, and then both. If there are too many images, the older ones go first. If
@@ -207,7 +213,7 @@ func (m *model) generate(ctx context.Context, r harness.Request) (session.Messag
 		return message, nil
 	}
 	refusal := tried.givenUpAt
-	isSuspect := namesSigned(refusal) || mayRefuseSigned(refusal)
+	isSuspect := namesSigned(refusal) || mayRefuseReasoning(refusal)
 	if !isSuspect || !m.hasSigned(m.newPrompt(r, nil).Request, known) {
 		return message, err
 	}
@@ -231,6 +237,9 @@ type tries struct {
 	pauses      int
 	lastFailure error // as the caller gets it
 	givenUpAt   error // as [model.ask] has returned it; nil: no request was given up
+
+	dropped    workarounds // left out until the server demands them again: see [model.dropPlaceholders]
+	hasDropped bool        // that happens only once, or two providers could take turns without end
 }
 
 // try sends a request, and repeats or changes it until it is answered or nothing more can help.
@@ -238,6 +247,7 @@ func (m *model) try(ctx context.Context, r harness.Request, w workarounds, tried
 	var refused omit.Parts
 	for {
 		attempt := tried.pauses + 1
+		w &^= tried.dropped
 		p := m.newPrompt(r, refused.Files)
 		body, err := m.request(p.Request, w)
 		if err != nil {
@@ -250,6 +260,7 @@ func (m *model) try(ctx context.Context, r harness.Request, w workarounds, tried
 		}
 		if err == nil || a.addRefusedCall(err) {
 			m.learned.Or(uint32(w & simpleIDs)) // only now it is known that they help
+			m.learned.And(^uint32(tried.dropped))
 			return m.message(&a)
 		}
 		tried.lastFailure = m.fail(err, kindOf(err))
@@ -258,16 +269,25 @@ func (m *model) try(ctx context.Context, r harness.Request, w workarounds, tried
 			a.reason, a.endCode = m.describe(err), codeOf(err)
 			return m.message(&a) // it counts as cut off
 		}
+		if blamesReasoning(err) && m.mayRefusePlaceholders(err, p.Request, w, body, tried) {
+			m.dropPlaceholders(err, tried)
+			continue
+		}
 		if namesSigned(err) && m.hasSigned(p.Request, w) { // generate has the remedy
 			tried.givenUpAt = err
 			return session.Message{}, tried.lastFailure
 		}
 		if next := m.workAround(err, p.Request, w, body, attempt); next != w {
 			w = next
+			tried.dropped &^= next
 			continue
 		}
 		mayBeImages := m.leaveOutImages(err, p, &refused, &w, again)
 		if mayBeImages {
+			continue
+		}
+		if !again && m.mayRefusePlaceholders(err, p.Request, w, body, tried) {
+			m.dropPlaceholders(err, tried)
 			continue
 		}
 		if !again && m.simpleIDsMayHelp(err, p.Request, w, body) {

@@ -42,11 +42,12 @@ var refusals = []struct {
 	{emptyReasoning, true, "with empty reasoning", regexp.MustCompile(
 		`(?i)reasoning_(content|text).{0,40}(passed back|is missing)|missing .?reasoning_content`)},
 	{noEncryption, true, "without encrypted reasoning", regexp.MustCompile(`(?i)encrypted.content.*not supported`)},
-	{noStaleReasoning, false, "without earlier reasoning", regexp.MustCompile(
-		`(?i)encrypted.content|'rs_|'reasoning' item|` +
-			`(signature|data). in .(redacted_)?thinking|bound to a different conversation`)},
+	{noStaleReasoning, false, "without earlier reasoning", staleReasoning},
 	{noReasoning, true, "without earlier reasoning", refusesReasoning},
 }
+
+var staleReasoning = regexp.MustCompile(`(?i)encrypted.content|'rs_|'reasoning' item|` +
+	`(signature|data). in .(redacted_)?thinking|bound to a different conversation`)
 
 var refusesReasoning = regexp.MustCompile(
 	`(?i)(reasoning|reasoning_content|thought_signature)\b.{0,40}(unsupported|not (permitted|allowed))|` +

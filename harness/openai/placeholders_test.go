@@ -1,0 +1,151 @@
+package openai
+
+import (
+	"fmt"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/harness/session"
+	"github.com/keywave-go/keywave/tool"
+)
+
+var placeholder = regexp.MustCompile(`"reasoning_content":""|"text":"None\."`)
+
+// A provider returns its refusal of a request, or nil.
+type provider func(request string) http.HandlerFunc
+
+func demanding(request string) http.HandlerFunc {
+	if placeholder.MatchString(request) {
+		return nil
+	}
+	return whole(400, "reasoning_text must be passed back")
+}
+
+func refusing(part *regexp.Regexp, refusal http.HandlerFunc) provider {
+	return func(request string) http.HandlerFunc {
+		if part.MatchString(request) {
+			return refusal
+		}
+		return nil
+	}
+}
+
+// A gateway has a conversation with one answer that has reasoning, and one that has none.
+type gateway struct {
+	*script
+	checks []provider
+}
+
+func onBothAPIs(t *testing.T, name string, test func(t *testing.T, g *gateway)) {
+	answers := map[API]http.HandlerFunc{Chat: events(deltaEvent(allSigned), stop), Responses: whole(200, response)}
+	for api, answer := range answers {
+		t.Run(fmt.Sprint(api, "/", name), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				g := new(gateway)
+				g.script = newScript(t, Config{API: api}, func(w http.ResponseWriter, r *http.Request) {
+					require.Less(t, len(g.sent), 50)
+					for _, check := range g.checks {
+						if refuse := check(g.sent[len(g.sent)-1]); refuse != nil {
+							refuse(w, r)
+							return
+						}
+					}
+					answer(w, r)
+				})
+				g.step()
+				g.Messages = append(g.Messages, session.Message{Role: session.RoleAssistant, Content: tool.Text("Hi").Content}, hello[0])
+				test(t, g)
+			})
+		})
+	}
+}
+
+// ask sends the conversation, and leaves the requests that this has taken in g.sent.
+func (g *gateway) ask(checks ...provider) error {
+	g.checks, g.sent = checks, nil
+	_, err := g.model(g.t.Context(), g.Request)
+	return err
+}
+
+func TestRequestsAreAsBeforeOnceAFallbackIsOver(t *testing.T) {
+	for words, status := range map[string]int{
+		"input[1].content: array too long": 400, "cannot decode the body": 422, "no": 403, "failed": 500, "down": 503,
+		"reasoning_content is unsupported": 500, "reasoning is not allowed": 400, "encrypted_content is required": 400,
+		"reasoning_text must not be passed back": 400, "reasoning_text is invalid, want input_image": 400,
+	} {
+		onBothAPIs(t, words, func(t *testing.T, g *gateway) {
+			g.Messages = append(g.Messages, session.Message{Role: session.RoleUser, Content: imagesOf("a")})
+			usual := refusing(placeholder, whole(status, words))
+			require.NoError(t, g.ask(usual))
+			before := g.sent
+			require.NoError(t, g.ask(demanding))
+			require.NoError(t, g.ask(usual))
+			assert.Equal(t, before, g.sent[len(g.sent)-1:])
+			require.NoError(t, g.ask(usual))
+			assert.Equal(t, before, g.sent)
+		})
+	}
+}
+
+func TestProvidersCanChangeWithinOneAnswer(t *testing.T) {
+	onBothAPIs(t, "", func(t *testing.T, g *gateway) {
+		usual := refusing(placeholder, whole(400, "no"))
+		once := func(request string) http.HandlerFunc {
+			g.checks = []provider{usual}
+			return demanding(request)
+		}
+		assert.NoError(t, g.ask(once))
+	})
+}
+
+func TestAProviderCanRefuseSignedReasoningToo(t *testing.T) {
+	onBothAPIs(t, "", func(t *testing.T, g *gateway) {
+		require.NoError(t, g.ask(demanding))
+		assert.NoError(t, g.ask(refusing(placeholder, whole(400, "no")), refusing(signedMember, whole(400, "no"))))
+	})
+}
+
+func TestAnUnrelatedFailureKeepsItsTextAndThePlaceholders(t *testing.T) {
+	for name, c := range map[string]struct {
+		failure http.HandlerFunc
+		more    int
+	}{
+		"refusal": {whole(400, "no"), 2}, "outage": {whole(503, "down"), 2}, "key": {whole(401, "no"), 0},
+		"rate": {whole(429, "no"), 0}, "length": {whole(413, "no"), 0}, "call": {whole(500, "error parsing tool call"), 0},
+		"policy": {events(`{"type":"response.failed","response":{"error":{"code":"cyber_policy","message":"no"}}}`), 0},
+	} {
+		onBothAPIs(t, name, func(t *testing.T, g *gateway) {
+			failing := func(string) http.HandlerFunc { return c.failure }
+			want := g.ask(failing)
+			usual := len(g.sent)
+			require.NoError(t, g.ask(demanding))
+			assert.EqualError(t, g.ask(demanding, failing), want.Error())
+			assert.Equal(t, usual+c.more, len(g.sent))
+
+			assert.EqualError(t, g.ask(failing), want.Error())
+			require.NoError(t, g.ask(demanding))
+			assert.Equal(t, 1, len(g.sent))
+		})
+	}
+}
+
+func TestOtherRemediesComeFirstWhereReasoningIsAlwaysDemanded(t *testing.T) {
+	for words, status := range map[string]int{"unknown variant `image_url`": 400, "m-reasoning is down": 503} {
+		onBothAPIs(t, words, func(t *testing.T, g *gateway) {
+			require.NoError(t, g.ask(demanding))
+			g.Messages = append(g.Messages, session.Message{Role: session.RoleUser, Content: imagesOf("a")})
+			once := func(string) http.HandlerFunc {
+				g.checks = []provider{demanding}
+				return whole(status, words)
+			}
+			require.NoError(t, g.ask(once))
+			assert.Equal(t, 2, len(g.sent), strings.Join(g.sent, "\n"))
+		})
+	}
+}
