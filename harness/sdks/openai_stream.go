@@ -48,12 +48,21 @@ func converseOpenAIStream(ctx context.Context, client openai.Client, tools tool.
 func receiveOpenAI(ctx context.Context, client openai.Client, request responses.ResponseNewParams, show func(string)) (*responses.Response, error) {
 	stream := client.Responses.NewStreaming(ctx, request)
 	defer stream.Close()
+	hasCalls := false
 	for stream.Next() {
 		event := stream.Current()
 		switch event.Type {
 		case "response.output_text.delta":
 			show(event.AsResponseOutputTextDelta().Delta)
-		case "response.completed", "response.incomplete", "response.failed":
+		case "response.output_item.added", "response.output_item.done":
+			hasCalls = hasCalls || event.Item.Type == "function_call"
+		case "response.completed", "response.incomplete":
+			// The streamed calls are not run instead, because a gateway may have run them itself.
+			if hasCalls && len(event.Response.Output) == 0 {
+				return nil, errors.New("the server's last event lacks the calls that it has streamed, so they were not run")
+			}
+			return &event.Response, nil
+		case "response.failed":
 			return &event.Response, nil
 		case "error":
 			return nil, errors.New(event.AsError().Message)
