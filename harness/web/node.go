@@ -23,6 +23,7 @@ type node struct {
 	At       string            `json:"at"`                // see [session.Event]
 	Name     string            `json:"name,omitempty"`    // of the tool
 	Text     string            `json:"text,omitempty"`    // of the user, of the model, or the subject of a call
+	Args     string            `json:"args,omitempty"`    // of a call without a subject; not for the title, which browsers keep
 	Waiting  int64             `json:"waiting,omitempty"` // since when
 	Wait     *session.Wait     `json:"wait,omitempty"`    // the last one
 	Asked    int64             `json:"asked,omitempty"`
@@ -65,6 +66,9 @@ func callNode(c *session.Call) node {
 	n := node{
 		At: c.At, Name: cut(c.Name, maxText), Text: cut(session.Subject(c.Call), maxText), Question: cut(c.Question, maxText),
 		Asked: ms(c.Asked), Answered: ms(c.Answered), Started: ms(c.Started), Settled: ms(c.Settled),
+	}
+	if n.Text == "" {
+		n.Args = outcome.ShortArguments(c.Arguments)
 	}
 	if len(c.Waits) > 0 {
 		last := c.Waits[len(c.Waits)-1]

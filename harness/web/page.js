@@ -79,7 +79,7 @@ const needsPermit = n => (n.wait?.text || "a permit") === "a permit";
 const subjectOf = n => (n.text ?? "").replace(/^(?=.{32})[^\s:]*(?=(\/[^\s/]+){2}$)/, "…");
 
 function titleOf(n) {
-  if (n.level > 1) return [`${numberOf(n.at)} ${n.name}`, subjectOf(n)];
+  if (n.level > 1) return [`${numberOf(n.at)} ${n.name}`, n.args ?? subjectOf(n)];
   if (n.level === 0) return [`Turn ${n.number}`, n.text ?? ""];
   return ["Model", n.text || (n.settled ? "makes " + count(n.children, "call") : active(n) ? "thinks" : "did not answer")];
 }

@@ -25,7 +25,7 @@ func (c *logCommand) Run(ctx context.Context, out output) error {
 		return err
 	}
 	if c.Follow {
-		if _, err := (screen.Printer{JSON: c.JSON}).Print(out, session.Follow(ctx, c.File)); err != nil {
+		if _, err := (screen.Printer{JSON: c.JSON, ForLog: true}).Print(out, session.Follow(ctx, c.File)); err != nil {
 			return fmt.Errorf("read session log %s: %w", c.File, err)
 		}
 		return nil

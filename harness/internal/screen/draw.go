@@ -36,6 +36,7 @@ const Legend = "░ waits   █ runs   · done, but waits for earlier calls"
 
 // Draw writes a session: what was said, the calls of each step in time, and what came of them.
 func Draw(out Output, v *session.View) {
+	nameOf := func(r row) string { return r.number + " " + logLabel(v.Dir, r.call.Call) }
 	for _, t := range v.Turns {
 		for _, s := range t.Steps {
 			for _, m := range s.Told {
@@ -48,7 +49,7 @@ func Draw(out Output, v *session.View) {
 				fmt.Fprintln(out, "model:", text(s.Message.Content))
 			}
 			fmt.Fprint(out, heading(v, s))
-			drawCalls(out, v.Dir, s, time.Time{}, details)
+			drawNamed(out, nameOf, s, time.Time{}, details)
 		}
 		switch {
 		case !t.Paused.IsZero() && t.Ended.IsZero():
@@ -56,13 +57,18 @@ func Draw(out Output, v *session.View) {
 		case t.Ended.IsZero():
 			fmt.Fprintln(out, "not finished")
 		case t.Reason != session.EndDone:
-			fmt.Fprintln(out, command.Printable(fmt.Sprintf("turn ended: %s %s", t.Reason, t.Text)))
+			fmt.Fprintln(out, command.Printable(turnEnded(t.Reason, t.Text)))
 		}
 	}
 	fmt.Fprint(out, strings.Join(notices(v, ""), ""))
 	if used := Tokens(v); used != "" {
 		fmt.Fprintln(out, used)
 	}
+}
+
+// turnEnded returns the line for the end of a turn. The text can be empty.
+func turnEnded(reason session.EndReason, text string) string {
+	return strings.TrimSuffix("turn ended: "+string(reason)+": "+text, ": ")
 }
 
 // heading returns the line above the calls of a step, or "" if it has none. The number is that of
@@ -120,6 +126,12 @@ const minName, minBar = 24, 10 // columns
 // drawCalls draws the calls of a step until now, or until the last event if now is zero.
 // Under each call stand the lines that below returns. Paths below dir are shown as relative.
 func drawCalls(out Output, dir string, s *session.Step, now time.Time, below func(*session.Call) string) {
+	nameOf := func(r row) string { return r.name(dir) }
+	drawNamed(out, nameOf, s, now, below)
+}
+
+// drawNamed is like [drawCalls], with a function that names each row.
+func drawNamed(out Output, nameOf func(row) string, s *session.Step, now time.Time, below func(*session.Call) string) {
 	all := rows(s.Calls, "  ")
 	if len(all) == 0 {
 		return
@@ -127,7 +139,7 @@ func drawCalls(out Output, dir string, s *session.Step, now time.Time, below fun
 	end := now
 	names, statuses, notes := 0, 0, 0
 	for _, r := range all {
-		names = max(names, widthOf(r.name(dir)))
+		names = max(names, widthOf(nameOf(r)))
 		statuses = max(statuses, widthOf(status(r.call)))
 		notes = max(notes, widthOf(status(r.call)+waited(r.call)))
 		for _, at := range []time.Time{r.call.Started, r.call.Settled, r.call.Committed} {
@@ -149,7 +161,7 @@ func drawCalls(out Output, dir string, s *session.Step, now time.Time, below fun
 		if narrow && wait != "" {
 			wait = "\n   " + strings.TrimPrefix(wait, ",")
 		}
-		name := r.name(dir)
+		name := nameOf(r)
 		line := shortName(name, names)
 		under := below(r.call)
 		if line != name && now.IsZero() { // while calls run, a long script would hide the other rows

@@ -17,6 +17,7 @@ type Printer struct {
 	After     uint64 // the events up to this one are not printed
 	JSON      bool
 	Arguments bool // print the arguments of each call when it starts
+	ForLog    bool // name the calls as [Draw] does
 }
 
 // Print prints events, which begin with the first one of a log, and returns how many it has read.
@@ -62,13 +63,17 @@ func (p Printer) describe(v *session.View, e session.Event) string {
 	case e.Type == session.Paused:
 		return openQuestions(v)
 	case e.Type == session.Ended:
-		return strings.TrimSuffix("turn ended: "+string(e.Reason)+": "+e.Text, ": ") + "\n" + indent(Tokens(v))
+		return turnEnded(e.Reason, e.Text) + "\n" + indent(Tokens(v))
 	}
 	call := v.Call(e.At)
 	if call == nil {
 		return ""
 	}
-	name := e.At + " " + labelIn(v.Dir, call.Call)
+	label := labelIn
+	if p.ForLog {
+		label = logLabel
+	}
+	name := e.At + " " + label(v.Dir, call.Call)
 	switch e.Type {
 	case session.Waiting:
 		if e.Wait != nil && e.Wait.Permit { // most often for microseconds

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/keywave-go/keywave/harness/internal/command"
+	"github.com/keywave-go/keywave/harness/internal/outcome"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -30,6 +31,16 @@ func labelIn(dir string, c tool.Call) string {
 		subject = relative(dir, in.Path)
 	}
 	return command.Line(strings.TrimSpace(c.Name + " " + oneLine.Replace(subject)))
+}
+
+// logLabel is like [labelIn], and adds short arguments to a call without a subject. It is not for
+// the output of an agent: see [outcome.ShortArguments].
+func logLabel(dir string, c tool.Call) string {
+	label := labelIn(dir, c)
+	if label != c.Name {
+		return label
+	}
+	return strings.TrimSpace(label + " " + outcome.ShortArguments(c.Arguments))
 }
 
 // relative removes a directory from the beginning of a path, and leaves other paths as they are.

@@ -64,3 +64,14 @@ func TestPageShowsWhatCameOfCalls(t *testing.T) {
 		w.shoot(name)
 	}
 }
+
+func TestArgumentsTellCallsApartAndStayOutOfTheTitle(t *testing.T) {
+	s, url := newStory(t, time.Minute)
+	s.told("Book the deliveries.")
+	s.asks("1.1", 2)
+	s.answers("1.1", "", call("receive", `{"bin":"A2","qty":1}`), call("read", `{"path":"a.txt","limit":5}`))
+	s.starts("1.1.1")
+	w := open(t, url, 1200, "light")
+	w.shows("1 receive bin=A2 qty=1", "2 read a.txt")
+	assert.Equal(t, "Running receive · keywave", eval[string](w, "document.title"))
+}
