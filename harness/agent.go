@@ -49,7 +49,8 @@ type Config struct {
 	Window int
 
 	// GracePeriod is how long a cancelled body is waited for, see [exec.GracePeriod]. An abandoned body can overlap the calls of
-	// later steps, unless there is a Domain. 0: DefaultGracePeriod.
+	// later steps, unless there is a Domain. If a sub-agent or a program has made the call, that
+	// includes the later calls of the same step. 0: DefaultGracePeriod.
 	GracePeriod time.Duration
 
 	Admission func() plan.Admission // which call may start next; nil: [plan.NewWaves]
@@ -173,6 +174,9 @@ func (a *Agent) Ask(ctx context.Context, text string, attachments ...tool.Block)
 // interrupted or stopped. If the model has answered already, Continue returns that answer, with
 // [ErrCutOff] if it was cut off. To get the rest of it, ask for it.
 //
+// Unless a person has asked to continue, check [session.Turn.Stopped] first: see "After a crash" in
+// the package documentation.
+//
 // While a turn is paused, Continue changes nothing and returns [tool.ErrPending]. If a person stops
 // the turn for which Continue waits, and no message is left to deliver, it returns [ErrStopped].
 func (a *Agent) Continue(ctx context.Context) (answer string, err error) {
@@ -250,7 +254,9 @@ func (a *Agent) SetLimit(n int) {
 // Messages that no request has delivered wait for the next turn. A nil cause is [context.Canceled]. A turn begins with its first
 // request: before that, only the context of Ask cancels it.
 //
-// For a stop button, pass [ErrStopped]. Cancel then returns when the log has saved the stop.
+// For a stop button, pass [ErrStopped]. Cancel then returns when the log has saved the stop. So it
+// would wait forever if you called it from a method of your [session.Store], or while you hold a
+// lock that the store needs. Call it from another goroutine there.
 //
 // Cancel also ends a paused turn: its questions are closed, and its postponed calls do not run. If
 // that could not be saved, the next [session.Log.Sync] or Close returns the error.

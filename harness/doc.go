@@ -17,9 +17,12 @@
 // # Stopping
 //
 // If a person stops a turn, cancel it with the cause [ErrStopped]. The model then learns of the
-// stop before it reads the next message, also after a restart.
+// stop before it reads the next message, also after a restart. A stop button needs two calls:
 //
-//	agent.Cancel(harness.ErrStopped)
+//	cancel(harness.ErrStopped)       // of Ask's context; it also works before the first request
+//	agent.Cancel(harness.ErrStopped) // it also ends a paused turn
+//
+// The example StopButton shows the whole button, and the doc of [ErrStopped] has the limits.
 //
 // # Sub-agents
 //
@@ -89,20 +92,30 @@
 //
 // Some servers, such as Ollama, truncate the input without reporting an error. Set [Config.Window]
 // for them. If a server counts far fewer tokens than were sent, the log gets a [session.Warned]
-// event.
-//
-// Signed reasoning that package openai sends back to LiteLLM counts toward the window as far as the
-// server's usage exceeds the estimate, which a new agent takes from the log. A cut removes the
-// reasoning with its step, and keeps half of the room for recent results. This has limits:
-//
-//   - A text with many tokens for its length also exceeds the estimate, so a long signature can
-//     then cause an early cut.
-//   - Requests can exceed the window if the server reports no usage. So can the first request of a
-//     new agent, if the reasoning has more than one token for every four bytes.
+// event. An agent does not see the instructions that its model adds, and learns their size from the
+// first answer. So if they are long, the first request of a new agent can exceed the window.
 //
 // A Window also reserves room for the answer. Without one, a server may cut off an answer when the
 // model's context is full. That looks like any other limit on the output, and can end the turn with
 // [ErrCutOff].
+//
+// # Early cuts with LiteLLM
+//
+// With a Window and a reasoning model behind LiteLLM, you may see a cut while the visible
+// conversation is still short. The cause is signed reasoning: an encoded form of the model's
+// thinking, which package openai sends back with each earlier answer. It can fill most of a request,
+// and is removed only together with its step. Such a cut keeps half of the room for recent results.
+//
+// Some servers count that reasoning as input, and others do not. So the agent compares the tokens
+// that the server reports with its own estimate, and takes the difference for reasoning. A new agent
+// uses the last count in the log. That guess can be wrong, with these effects:
+//
+//   - A cut comes early, or drops whole steps where old results would have been enough, although the
+//     server counts no signatures. This happens if the text has more tokens than estimated.
+//   - A new agent cuts early if the server counts only the reasoning of the current turn. The last
+//     count then includes reasoning that no longer takes any room.
+//   - Requests exceed the window if the server reports no usage. So can the first request of a new
+//     agent, if the reasoning has more than one token for every four bytes.
 //
 // # After a crash
 //
@@ -119,6 +132,11 @@
 //
 // The next [Agent.Ask] tells the model what has happened. [Agent.Continue] does the same without
 // adding a message from the user.
+//
+// Continue also resumes a task that a person has stopped. So if your host calls it without being
+// asked to, check [session.Turn.Stopped] of the last turn first, as in the example StopButton. If
+// that is set, continue only if a message is waiting in [session.View.Pending]. The model then reads
+// of the stop before that message.
 //
 // [the tutorial]: https://github.com/keywave-go/keywave/blob/main/tool/DECLARING.md#sub-agents
 package harness

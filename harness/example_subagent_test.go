@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
@@ -40,12 +41,16 @@ func (h subAgentHost) work(ctx context.Context, outer session.Question, id strin
 		return "", nil, err
 	}
 
+	isStopped := false
+	history.View(func(v *session.View) { isStopped = len(v.Turns) > 0 && v.Turns[len(v.Turns)-1].Stopped })
 	var text string
 	switch {
 	case id != "":
 		text, err = subAgent.Answer(ctx, id, a)
 	case len(history.Messages()) == 0:
 		text, err = subAgent.Ask(ctx, task.Text)
+	case isStopped: // Continue would undo the stop
+		err = harness.ErrStopped
 	default:
 		text, err = subAgent.Continue(ctx)
 	}
@@ -103,12 +108,13 @@ func Example_subAgentThatAsks() {
 
 	ctx, history := context.Background(), session.OpenMemory()
 	manager := modelThatCalls("Manager", "delegate", `{"Text": "Refund order 1."}`)
-	outer, err := harness.New(ctx, history, harness.Config{Model: manager, Tools: tools, Pipeline: pipeline})
+	domain := exec.NewDomain() // for both: this sub-agent runs outside of a call, so it inherits none
+	outer, err := harness.New(ctx, history, harness.Config{Model: manager, Tools: tools, Pipeline: pipeline, Domain: domain})
 	if err != nil {
 		log.Fatal(err)
 	}
 	clerk := modelThatCalls("Clerk", "refund", `{"ID": "1"}`)
-	config := harness.Config{Model: clerk, Tools: refundTools(), Pipeline: pipeline, MaxSteps: 30}
+	config := harness.Config{Model: clerk, Tools: refundTools(), Pipeline: pipeline, Domain: domain, MaxSteps: 30}
 	host := subAgentHost{outer, config, dir}
 
 	// The outer turn pauses at delegate, and the sub-agent at its refund.

@@ -102,6 +102,9 @@ func Example_resume() {
 	if err != nil {
 		log.Fatal(err)
 	}
+	if staysStopped(history) { // it reads Turn.Stopped: see the example StopButton
+		return
+	}
 	answer, err := agent.Continue(ctx)
 	fmt.Println(answer, err)
 	// Output:

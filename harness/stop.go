@@ -17,7 +17,14 @@ import (
 // way.
 //
 // Only the context reaches an Ask before its first request, and only Cancel reaches a paused turn,
-// so a stop button should use both.
+// so a stop button should use both, as the package's example StopButton does.
+//
+// A turn keeps the first cause with which it is cancelled. If the button also ends the browser's
+// request, that can come first, and the stop is then not marked. So derive the context of Ask from
+// [context.WithoutCancel] of the request's.
+//
+// Text that the model was still streaming is not stored, so the model does not know what the person
+// has read of it. The example KeepTextBeforeAStop keeps that text, and says what this costs.
 //
 // A second Ask that is waiting with a context of its own is not cancelled, and its message becomes
 // the next task. But if Steer or Note was called after that Ask, the model is told that its message

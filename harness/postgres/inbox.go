@@ -18,6 +18,9 @@ import (
 // Tell sends a message to the agent of a session, on whichever host it runs. When Tell returns, the message is saved. It is in
 // the log exactly once: within about a second if a host leads the session, or else as soon as one does. The model gets it with the next
 // request, like [harness.Agent.Note].
+//
+// Tell begins no turn. If you call [harness.Agent.Continue] for that, follow its advice on stops:
+// the message may already have been delivered, in a turn that a person has stopped since.
 func (c *Cluster) Tell(ctx context.Context, id, text string, attachments ...tool.Block) error {
 	blocks := attachments
 	if strings.TrimSpace(text) != "" {

@@ -44,8 +44,10 @@
 //
 // Releases without late approvals cannot read a log in which a step was resumed.
 //
-// If a person has stopped a turn, its "cancelled" event has the member "stopped". Releases that do
-// not know that member can continue the log, but do not tell the model of the stop.
+// If a turn is cancelled with the cause harness.ErrStopped, its "cancelled" event has the member
+// "stopped". Releases that do not know that member can continue the log, but do not tell the model
+// of the stop. Ctrl+C in the keywave command does not set it: the command stores a note with the
+// next message instead.
 //
 // # The format
 //

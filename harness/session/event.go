@@ -39,7 +39,7 @@ type Event struct {
 	// External says that Asked hands the call out: see [tool.Spec.External].
 	External bool `json:"external,omitempty"`
 
-	// Stopped says that a person has stopped the turn that is Cancelled: see [View.Messages].
+	// Stopped says that the turn is Cancelled with the cause harness.ErrStopped: see [View.Messages].
 	Stopped bool `json:"stopped,omitempty"`
 
 	// Fingerprint is a hash of the tool, the directory and the tenant for which Always was answered.

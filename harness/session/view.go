@@ -61,7 +61,7 @@ type Turn struct {
 	Text      string    `json:"text,omitempty"` // the error with which the turn ended, or the cause of its cancel
 	Steps     []*Step   `json:"steps"`
 
-	// Stopped says that it was cancelled because a person has stopped it: see [View.Messages].
+	// Stopped says that it was cancelled with the cause harness.ErrStopped: see [View.Messages].
 	Stopped bool `json:"stopped,omitempty"`
 
 	cancelSeq uint64 // of the event that has cancelled it
