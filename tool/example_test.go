@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -225,7 +226,7 @@ func Example_toolsThatCallTools() {
 		}
 		return nil
 	}}
-	results, err := p.Run(context.Background(), tools, []tool.Call{{Name: "count_lines"}})
+	results, err := p.Run(context.Background(), tools, []tool.Call{{Name: "count_lines"}}, exec.In(exec.NewDomain()))
 	if err != nil {
 		panic(err)
 	}

@@ -89,6 +89,10 @@ type Pipeline struct {
 	// for calls that did not run or were abandoned. If Review returns an error, the result is
 	// withheld. If it changes the Content but not the Value, programs get the new Content instead
 	// of the Value.
+	//
+	// If Review turns a success into a result with IsError, keywave does not add that the call may
+	// have had an effect, as it does for Middleware. The model could then repeat the call. So say
+	// in that result that the call has run, or return an error.
 	Review func(ctx context.Context, c *Invocation, r Result) (Result, error)
 
 	// Budget shortens results.
@@ -223,7 +227,7 @@ type Answer struct {
 type AskWhen uint8
 
 const (
-	AskEach    AskWhen = iota // when the earlier calls that it conflicts with have settled; others go on
+	AskEach    AskWhen = iota // when the admission would start the call, as with its wave; others continue
 	AskInOrder                // the same, but no other call starts before the answer, as in the classic rolling pool
 	AskFirst                  // about all calls of a message, before any of them starts
 )

@@ -124,6 +124,28 @@ func TestWhenQuestionsAreAsked(t *testing.T) {
 	}
 }
 
+func TestAQuestionWaitsForAnUnrelatedCallOnlyIfItsOwnCallDoes(t *testing.T) {
+	slow := newTool(t, tool.Spec[file, string]{Name: "slow",
+		Classify: func(in file) (plan.Call, error) { return plan.Writes(in.Path), nil },
+		Run:      func(context.Context, file) (string, error) { time.Sleep(time.Hour); return "done", nil },
+	})
+	calls := append([]tool.Call{call("slow", `{"path":"z"}`)}, edits("a", "a")...)
+	for _, when := range []tool.AskWhen{tool.AskEach, tool.AskInOrder} {
+		for want, options := range map[string][]exec.Option{
+			"1h0m0s ask a":  nil,
+			"11s ask a":     {exec.Admit(plan.NewKeyed)},
+			"1h0m11s ask a": {exec.Admit(plan.NewKeyed), exec.Limit(1)},
+		} {
+			synctest.Test(t, func(t *testing.T) {
+				j := newJournal()
+				_, err := askAbout(j, when, yes, "a").Run(t.Context(), newSet(t, slow, edit(t, j)), calls, options...)
+				require.NoError(t, err)
+				assert.Equal(t, want, j.lines[2], "the second question, with %v", when)
+			})
+		}
+	}
+}
+
 func TestAnswers(t *testing.T) {
 	j := newJournal()
 	p := askAbout(j, tool.AskEach, func(path string) tool.Answer { return tool.Answer{Allow: path != "b", Text: "not this one"} }, "a", "b")

@@ -30,7 +30,8 @@ import (
 //
 // The tools notice when the Budget of the pipeline that runs a read leaves out lines. They do not
 // notice when a result is changed or withheld in another way, as by a Review, a failed Observe or
-// [tool.Pipeline.Finish]. If that can happen in your host, add [ConfirmSeen].
+// [tool.Pipeline.Finish]. If that can happen in your host, add [ConfirmSeen]. Nor do they notice
+// when package harness later leaves a result out of a long conversation, so that read still counts.
 //
 // An edit needs no read, since it keeps the rest. It also succeeds in a file that has changed
 // since it was read, for example by a formatter, if its text matches exactly once and it names no

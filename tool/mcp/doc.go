@@ -7,7 +7,9 @@
 //	defer client.Close()
 //	err = client.Ready(ctx) // says which servers are not connected; the tools of the others are there
 //
-// In the [tool.Set], the tool edit_file of the server files is called files__edit_file.
+// In the [tool.Set], the tool edit_file of the server files is called files__edit_file. Dots are
+// replaced by underscores, so edit.file would have the same name. Of two such tools, only the one
+// that comes first in the server's latest list is offered, and [Server.Log] gets a warning.
 //
 // A call can change the tools of its server. If the server announces that before it answers, the
 // Set is up to date when the call returns. The call waits up to 5 seconds for the new list, but
