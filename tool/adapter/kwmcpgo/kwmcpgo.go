@@ -28,14 +28,18 @@
 //
 // A tool can return its own state. The server encodes a result only after the call's claims have
 // ended, so the guard first copies the plain data in StructuredContent and Meta: maps, slices,
-// pointers and structs. Middleware around the guard gets the copy, which has the same Go types.
+// pointers and structs.
+//
+// Middleware around the guard gets the copy, which has the same Go types. Parts that overlap in the
+// original, such as rows, rows[:1] and &rows[0], can be separate there. So middleware that masks a
+// record must do so in each place where the JSON shows it, or run between the guard and the tool.
 //
 // The following are not copied. If a later call can change one of them, return a copy yourself:
 //
 //   - Content, and the other fields of the result.
 //   - Values that encode themselves, such as a json.RawMessage, a big.Int or an ordered map.
-//   - Structs that contain a lock or an atomic value, such as protobuf messages, with all their
-//     data, and the slices and maps that hold such structs by value.
+//   - Structs that hold a lock or an atomic by value, such as protobuf messages, with all their
+//     data. The same goes for slices and maps that hold such structs by value.
 //   - Whatever a field refers to that JSON leaves out.
 //
 // # Tenants

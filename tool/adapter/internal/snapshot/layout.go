@@ -26,8 +26,13 @@ func layoutOf(t reflect.Type) *layout {
 		return known.(*layout)
 	}
 	l := &layout{staysShared: staysShared(t)}
+	if t.Kind() == reflect.Pointer && t.Elem().Kind() == reflect.Struct {
+		l.staysShared = layoutOf(t.Elem()).staysShared
+	}
 	if t.Kind() == reflect.Struct {
 		fields := l.collect(field{}, []reflect.Type{t})
+		isOpaque := len(fields) == 0 // such as io.EOF, which is known by its address
+		l.staysShared = l.staysShared || isOpaque
 		for _, f := range fields {
 			if !f.staysShared && !slices.ContainsFunc(fields, f.isHiddenBy) {
 				l.encodedFields = append(l.encodedFields, f.index)

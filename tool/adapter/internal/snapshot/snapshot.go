@@ -17,8 +17,9 @@ func Of[T any](value T) T {
 	return value
 }
 
-// copies has the copy of each pointer, map and slice seen so far. That ends cycles, and a record
-// that occurs twice is still one record for middleware that masks it.
+// copies has the copy of each pointer, map and slice seen so far. That ends cycles, and keeps equal
+// references equal, for middleware that masks a record in only one of its places. Embedded pointers
+// are not recorded, because each outer struct can hide other fields.
 type copies map[reference]reflect.Value
 
 type reference struct {

@@ -3,6 +3,7 @@ package snapshot_test
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"math/big"
 	"net"
 	"reflect"
@@ -29,7 +30,7 @@ type (
 		Items []int
 	}
 	cart struct {
-		_     sync.RWMutex
+		_     sync.Mutex
 		Items []int
 	}
 	streamed struct{ Items []int }
@@ -49,7 +50,7 @@ func TestLaterChangesDoNotReachASnapshot(t *testing.T) {
 		nil, 1, []int(nil), []int{}, (*list)(nil), nested{}, struct{ *nested }{},
 		items, &items, counts, record, [1][]int{items}, [][]int{items[:1], items},
 		map[string]any{"a": items, "b": nil, "c": []any{counts, time.Now()}},
-		list{items}, struct{ list }{list{items}}, nested{record}, chain{Items: items},
+		list{items}, struct{ list }{list{items}}, nested{record}, chain{new(chain), items},
 		struct{ *nested }{&nested{&list{items}}},
 		struct {
 			*list `json:"list"`
@@ -87,6 +88,11 @@ func TestWhatJSONHidesIsNotFollowed(t *testing.T) {
 		list
 		tagged
 	}{list: list{items}})
+	twins := reflect.New(reflect.StructOf([]reflect.StructField{ // go vet would refuse the repeated tag
+		{Name: "A", Type: reflect.TypeOf(items), Tag: `json:"n"`}, {Name: "B", Type: reflect.TypeOf(items), Tag: `json:"n"`},
+	})).Elem()
+	twins.Field(0).Set(reflect.ValueOf(items))
+	assert.Equal(t, twins.Field(0).Pointer(), reflect.ValueOf(snapshot.Of(twins.Interface())).Field(0).Pointer())
 	for i, hidden := range [][]int{v.list.Items, v.other.Items, v.nested.Items, v.Skipped, v.private, renamed.Items} {
 		assert.Same(t, &items[0], &hidden[0], i)
 	}
@@ -95,7 +101,7 @@ func TestWhatJSONHidesIsNotFollowed(t *testing.T) {
 func TestLocksAndValuesThatEncodeThemselvesStayShared(t *testing.T) {
 	for _, value := range []any{
 		new(cart), make([]cart, 1), new([1]cart), map[int]cart{1: {}}, new(struct{ V atomic.Value }),
-		big.NewInt(1), json.RawMessage("1"), net.IPv4zero, new(streamed),
+		big.NewInt(1), json.RawMessage("1"), net.IPv4zero, new(streamed), io.EOF,
 	} {
 		assert.Equal(t, reflect.ValueOf(value).Pointer(), reflect.ValueOf(snapshot.Of(value)).Pointer(), "%T", value)
 	}
