@@ -103,14 +103,14 @@
 // the one that gets that first result is warned.
 //
 // An error without the ID of its request ends no call. If a call then gets no answer, its own error
-// quotes that one in two cases: it came in the call's HTTP response, or no other request was
-// unanswered. Otherwise it could show one conversation the data of another, so it only becomes a
-// warning in [Server.Log]. Nothing is quoted if the server has a [Server.Transport].
+// quotes that one in two cases: it came in the call's response over Streamable HTTP, or no other
+// request was unanswered. Otherwise it could show one conversation the data of another, so it only
+// becomes a warning in [Server.Log]. Nothing is quoted if the server has a [Server.Transport].
 //
-// A request that was cancelled or has timed out counts as unanswered until the server answers it, or
-// sends an error that can only be about it. So over stdio and HTTP+SSE, one cancel can end the quotes
-// for the rest of the connection. If a server sends a further error about a request after that, it
-// can still be quoted to the next call. To rule this out, give each tenant a Client of its own.
+// A request stays unanswered after a cancel, a timeout or a status such as 500, unless it has quoted
+// such an error. So over stdio and HTTP+SSE, one cancel can end the quotes for the rest of the
+// connection. If a server sends an error about a request that already counts as answered, the next
+// call can still quote it. To rule this out, give each tenant a Client of its own.
 //
 // If a server answers input_required, the Client repeats the call. If a server's list of tools does
 // not end, the Client stops after ten pages without a new tool, or at the limit on tools. It uses

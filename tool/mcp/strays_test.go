@@ -2,6 +2,7 @@ package mcp_test
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -21,6 +23,14 @@ import (
 const strayError = `{"jsonrpc":"2.0","id":null,"error":{"code":-32603,"message":"the shelf is full at /path-key"}}`
 
 func init() {
+	children["careless"] = func(rwc io.ReadWriteCloser) {
+		s := &script{tools: []any{definition("fail")}}
+		s.call = func(c *scripted, _, params json.RawMessage) {
+			c.send(strayError)
+			c.progress(params, "the error is sent")
+		}
+		s.serve(rwc)
+	}
 	children["stray"] = func(rwc io.ReadWriteCloser) {
 		s := &script{tools: []any{definition("fail")}}
 		s.call = func(c *scripted, _, _ json.RawMessage) {
@@ -35,6 +45,16 @@ func TestAnErrorWithoutAnIDIsQuotedWhenTheServerEnds(t *testing.T) {
 	tools, _, err := start(t, child(t, "stray"))
 	require.NoError(t, err)
 	assert.Regexp(t, `was lost.*may have had an effect.*meanwhile.*"the shelf is full`, run(t, tools, "stray__fail"))
+}
+
+func TestEachOfSeveralCallsInARowQuotesItsError(t *testing.T) {
+	_, client, err := start(t, child(t, "careless"))
+	require.NoError(t, err)
+	for range 2 {
+		ctx, cancel := context.WithCancel(t.Context())
+		_, err := client.Call(ctx, sdk.CallToolParams{Name: "careless__fail"}, func(*sdk.ProgressNotificationParams) { cancel() })
+		assert.ErrorContains(t, err, "the shelf is full")
+	}
 }
 
 func TestAnErrorWithoutAnIDIsQuotedOnceOverHTTP(t *testing.T) {

@@ -26,7 +26,7 @@ func isSessionless(meta sdk.Meta) bool {
 
 // keepRevisionOpen keeps the SDK from fixing the client's revision at a server/discover request.
 // A client that has waited too long for the answer sends initialize, which the SDK would then refuse
-// as a duplicate. It records no revision that it does not know, and takes that of the next request.
+// as a duplicate. If the revision is blank here, the SDK takes that of the next request instead.
 func keepRevisionOpen(discover sdk.Request) {
 	discover.GetParams().GetMeta()[sdk.MetaKeyProtocolVersion] = ""
 }

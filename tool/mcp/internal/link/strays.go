@@ -43,8 +43,9 @@ type Quotes struct {
 	isUpkeep bool // see [upkeep]
 
 	// Strays.mu guards these.
-	texts     []string // the latest different ones
-	isGivenUp bool
+	texts       []string // the latest different ones
+	isGivenUp   bool
+	isExplained bool // one of the texts has taken the place of the answer
 }
 
 // upkeep has the methods that serve the connection. They carry nothing of a conversation and no
@@ -109,17 +110,18 @@ func (s *Strays) add(m Message, posted []*Quotes) {
 		text = s.redact([]byte(text))
 	}
 	text = fmt.Sprintf("%.*s", maxStrayRunes, text)
-	isWithheld := s.assign(text, posted)
+	isWithheld := s.assign(text, Member[int](m.Error, "code"), posted)
 	if isWithheld && s.Withheld != nil {
 		s.Withheld(text)
 	}
 }
 
-// assign adds a text to the quotes of the recipients, or else to those of the unanswered requests.
-func (s *Strays) assign(text string, recipients []*Quotes) (isWithheld bool) {
+// assign adds a text to the quotes of the posted requests, or else to those of the unanswered ones.
+func (s *Strays) assign(text string, code int, posted []*Quotes) (isWithheld bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if recipients == nil {
+	recipients := posted
+	if posted == nil {
 		if s.isAmbiguous() {
 			return true
 		}
@@ -131,7 +133,11 @@ func (s *Strays) assign(text string, recipients []*Quotes) (isWithheld bool) {
 		if len(q.texts) > maxStrays {
 			q.texts = q.texts[1:]
 		}
-		q.settle()
+		// Some servers refuse a cancel, and report on the cancelled request only after that.
+		mayAnswerCancel := q.isGivenUp || code == codeNoMethod
+		if !mayAnswerCancel {
+			q.isExplained = true
+		}
 	}
 	return false
 }
@@ -139,13 +145,13 @@ func (s *Strays) assign(text string, recipients []*Quotes) (isWithheld bool) {
 // isAmbiguous reports whether the unanswered requests can be of different conversations. The caller
 // holds s.mu.
 func (s *Strays) isAmbiguous() bool {
-	conversations := 0
+	requests := 0
 	for _, q := range s.unanswered {
 		if !q.isUpkeep {
-			conversations++
+			requests++
 		}
 	}
-	return conversations > 1 || s.isOverfull
+	return requests > 1 || s.isOverfull
 }
 
 // errorText includes the data of an error, because its message can be as vague as "Internal error".
@@ -166,19 +172,13 @@ func (q *Quotes) Close() {
 	if q == nil {
 		return
 	}
-	q.strays.mu.Lock()
-	defer q.strays.mu.Unlock()
-	q.isGivenUp = true
-	q.settle()
-}
-
-// settle forgets a request that was given up, once an error has taken the place of its answer. The
-// caller holds Strays.mu.
-func (q *Quotes) settle() {
 	s := q.strays
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	q.isGivenUp = true
 	switch {
-	case !q.isGivenUp, s.unanswered[q.id] != q: // after an answer, the id can be in use again
-	case len(q.texts) > 0, q.isUpkeep:
+	case s.unanswered[q.id] != q: // after an answer, the id can be in use again
+	case q.isExplained, q.isUpkeep:
 		delete(s.unanswered, q.id)
 	case len(s.unanswered) > maxUnanswered:
 		delete(s.unanswered, q.id)

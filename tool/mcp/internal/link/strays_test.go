@@ -45,7 +45,7 @@ func TestWhatIsQuotedOfErrorsWithoutAnID(t *testing.T) {
 
 // A step is +ID for a call, pID for a ping, -ID for giving a request up, or a line of the server:
 // =ID answers, cID confirms a cancel, uID reports a lost answer, dID is a damaged answer, and !TEXT
-// is an error without an id.
+// is an error without an id. ?TEXT is such an error about an unknown method.
 func TestAnErrorIsQuotedOnlyToTheOneCallThatItCanBeAbout(t *testing.T) {
 	for steps, want := range map[string]string{
 		"+1 !a":                "1a",
@@ -54,7 +54,8 @@ func TestAnErrorIsQuotedOnlyToTheOneCallThatItCanBeAbout(t *testing.T) {
 		"+1 !a +2 !b":          "1a",
 		"+1 -1 +2 !a":          "",
 		"+1 -1 =1 +2 !a":       "2a",
-		"+1 -1 !a +2 !b":       "1a2b",
+		"+1 -1 !a -1 +2 !b":    "1a",
+		"+1 ?a -1 +2 !b":       "1a",
 		"+1 !a -1 +2 !b":       "1a2b",
 		"+1 +2 !a -1 -2 +3 !b": "",
 		"+1 -1 c1 +2 !a":       "",
@@ -83,6 +84,8 @@ func TestAnErrorIsQuotedOnlyToTheOneCallThatItCanBeAbout(t *testing.T) {
 				line = `{"jsonrpc":"2.0","id":` + id + `,"error":{"message":"Request cancelled"}}`
 			case 'u':
 				line = string(failed(Unknown, io.EOF).Line(id))
+			case '?':
+				line = `{"jsonrpc":"2.0","error":{"code":-32601,"message":"` + id + `"}}`
 			case '!':
 				line = `{"jsonrpc":"2.0","error":{"message":"` + id + `"}}`
 			}
@@ -121,4 +124,17 @@ func TestARequestWithAReusedIDStillCounts(t *testing.T) {
 	other := s.Expect("2", "tools/call")
 	s.add(anyStray, nil)
 	assert.Equal(t, io.EOF, other.Mention(io.EOF))
+}
+
+func TestAnErrorInAnHTTPBodyTakesThePlaceOfItsAnswer(t *testing.T) {
+	remote, err := Dial(Address{URL: "http://server.invalid", Limit: 1 << 20})
+	require.NoError(t, err)
+	require.NoError(t, remote.End()) // so that nobody needs to read its output
+	other := remote.strays.Expect("1", "tools/call")
+	x := remote.newExchange(ownMessage(Request("2", "tools/list", "{}")))
+	x.readBody(io.NopCloser(strings.NewReader(`{"jsonrpc":"2.0","error":{"message":"own"}}`)))
+	x.finish()
+	remote.strays.add(anyStray, nil)
+	assert.Regexp(t, `: "own"$`, x.quotes[0].Mention(io.EOF))
+	assert.Regexp(t, `: "a"$`, other.Mention(io.EOF))
 }
