@@ -81,8 +81,12 @@
 // A gateway can move from a provider that demands placeholders to one that refuses them. So a request
 // with placeholders is tried without them before it is given up, or at once if the error is about
 // reasoning. If that helps, all sessions leave them out until they are demanded again. If not, it
-// costs up to two more requests. There is no such try after a broken connection, or after an error
-// about the key, the credit, the model's name, the rate, the length or a provider's policy.
+// costs up to two more requests, also for each shorter conversation that the agent then tries. There
+// is no such try after a broken connection, or after an error about the key, the credit, the model's
+// name, the rate, the length or a provider's policy.
+//
+// A session can also hold real reasoning from the other provider. That is left out only if this
+// package knows the words of the refusal. Otherwise that session fails, or is cut like a long one.
 //
 // If the server refuses an image, those that came since the model's last answer are replaced by a
 // notice, because servers seldom say which one they mean. If that does not help, the older images
@@ -234,12 +238,10 @@ func (m *model) generate(ctx context.Context, r harness.Request) (session.Messag
 
 // tries is what has become of the requests for one answer.
 type tries struct {
-	pauses      int
-	lastFailure error // as the caller gets it
-	givenUpAt   error // as [model.ask] has returned it; nil: no request was given up
-
-	dropped    workarounds // left out until the server demands them again: see [model.dropPlaceholders]
-	hasDropped bool        // that happens only once, or two providers could take turns without end
+	pauses       int
+	lastFailure  error // as the caller gets it
+	givenUpAt    error // as [model.ask] has returned it; nil: no request was given up
+	placeholders placeholderTrial
 }
 
 // try sends a request, and repeats or changes it until it is answered or nothing more can help.
@@ -247,7 +249,7 @@ func (m *model) try(ctx context.Context, r harness.Request, w workarounds, tried
 	var refused omit.Parts
 	for {
 		attempt := tried.pauses + 1
-		w &^= tried.dropped
+		w = tried.placeholders.apply(w)
 		p := m.newPrompt(r, refused.Files)
 		body, err := m.request(p.Request, w)
 		if err != nil {
@@ -260,7 +262,7 @@ func (m *model) try(ctx context.Context, r harness.Request, w workarounds, tried
 		}
 		if err == nil || a.addRefusedCall(err) {
 			m.learned.Or(uint32(w & simpleIDs)) // only now it is known that they help
-			m.learned.And(^uint32(tried.dropped))
+			m.learnFrom(tried.placeholders)
 			return m.message(&a)
 		}
 		tried.lastFailure = m.fail(err, kindOf(err))
@@ -279,7 +281,7 @@ func (m *model) try(ctx context.Context, r harness.Request, w workarounds, tried
 		}
 		if next := m.workAround(err, p.Request, w, body, attempt); next != w {
 			w = next
-			tried.dropped &^= next
+			tried.placeholders.endIfDemanded(w)
 			continue
 		}
 		mayBeImages := m.leaveOutImages(err, p, &refused, &w, again)
@@ -296,8 +298,8 @@ func (m *model) try(ctx context.Context, r harness.Request, w workarounds, tried
 			continue
 		}
 		if !again {
-			tried.givenUpAt = err
-			return session.Message{}, tried.lastFailure
+			tried.givenUpAt = tried.placeholders.errorToReport(err)
+			return session.Message{}, m.fail(tried.givenUpAt, kindOf(tried.givenUpAt))
 		}
 		m.notify(err, fmt.Sprint("in ", pause.Round(time.Second)))
 		select {

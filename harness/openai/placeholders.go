@@ -25,7 +25,7 @@ func blamesReasoning(err error) bool {
 // A gateway can fall back to a provider that demands placeholders, and then return to one that
 // refuses them in any words. A server that still demands them says so, and gets them back.
 func (m *model) mayRefusePlaceholders(err error, r harness.Request, w workarounds, sent []byte, tried *tries) bool {
-	if tried.hasDropped || !mayRefuseReasoning(err) {
+	if tried.placeholders.cause != nil || !mayRefuseReasoning(err) {
 		return false
 	}
 	s, ok := errors.AsType[*serverError](err)
@@ -40,6 +40,43 @@ func (m *model) mayRefusePlaceholders(err error, r harness.Request, w workaround
 // until that answer has come, or each failure would cost them a refused request too.
 func (m *model) dropPlaceholders(cause error, tried *tries) {
 	m.notify(cause, "without placeholders for reasoning")
-	tried.dropped = emptyReasoning
-	tried.hasDropped = true
+	tried.placeholders = placeholderTrial{cause: cause, isOn: true}
+}
+
+// A placeholderTrial is the attempt to get an answer without placeholders. There is at most one for
+// each answer, or two providers could take turns without end.
+type placeholderTrial struct {
+	cause error // the failure that has begun it; nil: none has
+	isOn  bool
+}
+
+// apply returns the workarounds for the next request.
+func (p placeholderTrial) apply(w workarounds) workarounds {
+	if p.isOn {
+		return w &^ emptyReasoning
+	}
+	return w
+}
+
+// endIfDemanded is called when a refusal has added a workaround to w.
+func (p *placeholderTrial) endIfDemanded(w workarounds) {
+	if w.has(emptyReasoning) {
+		p.isOn = false
+	}
+}
+
+// errorToReport keeps the trial from hiding the first failure. The last one may be a demand for
+// placeholders in unknown words, at which the agent would cut the history.
+func (p placeholderTrial) errorToReport(last error) error {
+	if p.isOn && isUnexplained(last) {
+		return p.cause
+	}
+	return last
+}
+
+// learnFrom is called when the answer has come.
+func (m *model) learnFrom(p placeholderTrial) {
+	if p.isOn {
+		m.learned.And(^uint32(emptyReasoning))
+	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -75,7 +76,7 @@ func (g *gateway) ask(checks ...provider) error {
 
 func TestRequestsAreAsBeforeOnceAFallbackIsOver(t *testing.T) {
 	for words, status := range map[string]int{
-		"input[1].content: array too long": 400, "cannot decode the body": 422, "no": 403, "failed": 500, "down": 503,
+		"input[1].content: array too long": 400, "cannot decode the body": 422, "no": 403, "id is required": 400, "failed": 500, "down": 503,
 		"reasoning_content is unsupported": 500, "reasoning is not allowed": 400, "encrypted_content is required": 400,
 		"reasoning_text must not be passed back": 400, "reasoning_text is invalid, want input_image": 400,
 	} {
@@ -148,4 +149,36 @@ func TestOtherRemediesComeFirstWhereReasoningIsAlwaysDemanded(t *testing.T) {
 			assert.Equal(t, 2, len(g.sent), strings.Join(g.sent, "\n"))
 		})
 	}
+}
+
+func TestARefusalWithoutPlaceholdersDoesNotHideAnOutage(t *testing.T) {
+	onBothAPIs(t, "", func(t *testing.T, g *gateway) {
+		down, always := refusing(placeholder, whole(503, "down")), regexp.MustCompile("")
+		require.NoError(t, g.ask(demanding))
+		assert.ErrorIs(t, g.ask(down, refusing(always, whole(400, "no"))), ErrUnavailable)
+		assert.ErrorIs(t, g.ask(down, refusing(always, whole(413, "no"))), harness.ErrTooLong)
+	})
+}
+
+func TestASessionContinuesAtOpenAIWithTheFallbacksReasoningLeftOut(t *testing.T) {
+	const plain = `{"type":"reasoning","summary":[],"content":[{"type":"reasoning_text","text":"Hm."}]}`
+	refusal := whole(400, "Invalid 'input[1].content': array too long. Expected an array with maximum length 0")
+	s := newScript(t, Config{API: Responses}, whole(200, `{`+ending+`,"output":[`+plain+`,`+callItem+`]}`), refusal, whole(200, response))
+	for range 3 {
+		s.step()
+	}
+	require.Len(t, s.sent, 4)
+	assert.Contains(t, s.sent[1], "Hm.")
+	assert.NotContains(t, s.sent[2]+s.sent[3], "Hm.")
+	assert.Contains(t, s.sent[3], `"abc"`, "later reasoning is sent")
+}
+
+func TestPlaceholdersAreForgottenAlsoIfAnotherRemedyIsNeeded(t *testing.T) {
+	onBothAPIs(t, "", func(t *testing.T, g *gateway) {
+		require.NoError(t, g.ask(demanding))
+		strict := refusing(regexp.MustCompile(`"reasoning(_content)?"`), whole(400, "reasoning is not allowed"))
+		require.NoError(t, g.ask(strict))
+		require.NoError(t, g.ask(strict))
+		assert.Equal(t, 1, len(g.sent))
+	})
 }

@@ -47,6 +47,7 @@ var refusals = []struct {
 }
 
 var staleReasoning = regexp.MustCompile(`(?i)encrypted.content|'rs_|'reasoning' item|` +
+	`input\[\d+\]\.content.{0,3}array too long|` + // OpenAI, about another provider's plain reasoning
 	`(signature|data). in .(redacted_)?thinking|bound to a different conversation`)
 
 var refusesReasoning = regexp.MustCompile(
