@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/openai/openai-go/v3"
 	"github.com/openai/openai-go/v3/responses"
@@ -58,7 +59,7 @@ func receiveOpenAI(ctx context.Context, client openai.Client, request responses.
 			hasCalls = hasCalls || event.Item.Type == "function_call"
 		case "response.completed", "response.incomplete":
 			// The streamed calls are not run instead, because a gateway may have run them itself.
-			if hasCalls && len(event.Response.Output) == 0 {
+			if hasCalls && !slices.ContainsFunc(event.Response.Output, isMoreThanReasoning) {
 				return nil, errors.New("the server's last event lacks the calls that it has streamed, so they were not run")
 			}
 			return &event.Response, nil
@@ -69,4 +70,8 @@ func receiveOpenAI(ctx context.Context, client openai.Client, request responses.
 		}
 	}
 	return nil, cmp.Or(stream.Err(), io.ErrUnexpectedEOF)
+}
+
+func isMoreThanReasoning(item responses.ResponseOutputItemUnion) bool {
+	return item.Type != "reasoning"
 }

@@ -17,6 +17,7 @@ func TestCallsThatTheLastEventLacksAreAnError(t *testing.T) {
 	)
 	for _, c := range []struct{ event, item, status, output, want string }{
 		{"done", call, "completed", `[]`, "were not run"},
+		{"done", call, "completed", `[{"type":"reasoning"}]`, "were not run"},
 		{"added", call, "completed", `null`, "were not run"},
 		{"done", call, "incomplete", `[]`, "were not run"},
 		{"done", call, "failed", `[],"error":{"message":"overloaded"}`, "overloaded"},
