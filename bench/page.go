@@ -82,10 +82,10 @@ func (r *Report) askToCheck() string {
 		if i == namedUnknown {
 			name = "and others"
 		}
-		tools = append(tools, fmt.Sprintf("%.100s", name))
+		tools = append(tools, fmt.Sprintf("%.250s", name))
 	}
 	return fmt.Sprintf("In %s, keywave ran calls together whose claims are unchecked. To check them, pass --rules FILE "+
-		"with a rule for each of these names that fits the arguments and says what the tool uses: %s.",
+		"with a rule that says what each of these tools uses: %s.",
 		count(r.Unchecked, "message"), strings.Join(tools, ", "))
 }
 

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -19,13 +20,14 @@ type ruling struct {
 	class        plan.Call // exclusive if no such rule says what it uses
 	server       string    // empty for a tool of the host
 	forAnyServer bool      // the rule leaves out the server's name
+	hint         string    // for the user, if class is exclusive
 }
 
 // rulingOf ignores the rule "*", and makes no guess from the end of a name.
 func (t *recordedTools) rulingOf(m *transcript.Message, c *transcript.Call) ruling {
 	_, isNamed := t.declared[c.Name]
 	if !isNamed && isBuiltIn(c.Name) { // patterns are meant for other tools
-		return ruling{}
+		return ruling{hint: " (unless it is keywave's own)"}
 	}
 	var r ruling
 	name := c.Name
@@ -38,10 +40,16 @@ func (t *recordedTools) rulingOf(m *transcript.Message, c *transcript.Call) ruli
 	if r.forAnyServer {
 		name = tool
 	}
+	if _, found := t.declared.Find(name); !found {
+		return ruling{}
+	}
 	classify := t.declared.Classify(name, rules.Recorded(m.Dir))
 	class, err := classify(json.RawMessage(c.Arguments))
 	if err != nil {
-		return ruling{}
+		return ruling{hint: fmt.Sprintf(" (its rule does not fit: %.100s)", err)}
+	}
+	if class.Exclusive() {
+		return ruling{hint: ` (its rule is empty: if it uses nothing, write "free": true)`}
 	}
 	r.class = class
 	return r
@@ -75,8 +83,11 @@ func (t *recordedTools) checkClaims(m *transcript.Message, calls []Call) (v verd
 			claim, _, conflict := shared(a.class, b.class)
 			isAmbiguous := conflict && mayHaveOwnData(a, b)
 			for _, k := range []int{j, i} {
-				if isAmbiguous || rulings[k].class.Exclusive() {
-					v.unchecked = withName(v.unchecked, calls[k].Name)
+				switch name := calls[k].Name; {
+				case isAmbiguous:
+					v.unchecked = withName(v.unchecked, name+" (under this whole name)")
+				case rulings[k].class.Exclusive():
+					v.unchecked = withName(v.unchecked, name+rulings[k].hint)
 				}
 			}
 			if conflict && !isAmbiguous {
@@ -88,6 +99,7 @@ func (t *recordedTools) checkClaims(m *transcript.Message, calls []Call) (v verd
 	return v
 }
 
+// hasStarts can be false only for a message that a caller has made, instead of reading it from a log.
 func hasStarts(m *transcript.Message) bool {
 	return !slices.ContainsFunc(m.Calls, func(c *transcript.Call) bool { return c.Started.IsZero() })
 }

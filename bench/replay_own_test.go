@@ -32,15 +32,17 @@ func TestOnlyTheUsersRulesJudgeCallsThatKeywaveRanTogether(t *testing.T) {
 		{"edit", "edit a,edit a", "overlap"},
 		{"put", "put a,put b", "none"},
 		{"put", "s__put a,t__put b", "none"},
-		{"put", "s__put a,t__put a", "s__put, t__put"},
-		{"put", "put a,t__put a", "put, t__put"},
+		{"put", "s__put a,t__put a", "s__put .under this whole name., t__put .*"},
+		{"put", "s__put a,put a", "s__put .*, put .*"},
+		{"put", "put a,t__put a", "put .*, t__put .*"},
 		{"put", "put a,bulk_put a", "bulk_put"},
 		{"put", "task a,put a", "task"},
-		{"put", "alone a,unfit a,put a", "alone, unfit"},
-		{"e* sh*", "edit a,edit a,shell a", "edit, shell"},
+		{"put", "alone a,unfit a,put a", "alone .*free.*, unfit .*missing.*"},
+		{"put", "free a,put a", "none"},
+		{"e* sh*", "edit a,edit a,shell a", "edit .*own., shell .*own."},
 		{"*", "a a,b a,c a,d a,e a,f a,g a", "a, b, c, d, e, and others"},
 	} {
-		declared := rules.Rules{"alone": {}, "unfit": rules.WritesKey("bins", "missing")}
+		declared := rules.Rules{"alone": {}, "free": {Free: true}, "unfit": rules.WritesKey("bins", "missing")}
 		for name := range strings.FieldsSeq(c.rules) {
 			declared[name] = writesBin
 		}
