@@ -15,7 +15,7 @@ var (
 	plainName = regexp.MustCompile(`^[\pL\pM\pN_.-]{1,24}$`)
 
 	// A longer value is left out instead of cut, because it can be a key or a private text.
-	shortValue = regexp.MustCompile(`^[\pL\pM\pN_.# -]{1,16}$`)
+	shortValue = regexp.MustCompile(`^[\pL\pM\pN_.#:/+ -]{1,16}$`)
 
 	// A tool that fills in a form or sets a variable gets a password as "text" or "value".
 	secretName = regexp.MustCompile(

@@ -9,6 +9,7 @@ import (
 func TestShortArguments(t *testing.T) {
 	for arguments, want := range map[string]string{
 		`{ "qty": 1, "bin": "A2", "rush": true }`:                  "qty=1 bin=A2 rush=true",
+		`{"at":"10:30","bin":"A/2"}`:                               "at=10:30 bin=A/2",
 		`{"id":9007199254740993}`:                                  "id=9007199254740993",
 		`{"city":"São Paulo","n":-1.5}`:                            `city="São Paulo" n=-1.5`,
 		`{"password":"a","apiKey":"a","text":"a","pin":1,"n":1}`:   "n=1",
