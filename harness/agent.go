@@ -256,7 +256,7 @@ func (a *Agent) SetLimit(n int) {
 //
 // For a stop button, pass [ErrStopped]. Cancel then returns when the log has saved the stop. So it
 // would wait forever if you called it from a method of your [session.Store], or while you hold a
-// lock that the store needs. Call it from another goroutine there.
+// lock that the store needs. In those places, start it in a goroutine, and do not wait for that.
 //
 // Cancel also ends a paused turn: its questions are closed, and its postponed calls do not run. If
 // that could not be saved, the next [session.Log.Sync] or Close returns the error.

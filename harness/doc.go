@@ -135,8 +135,8 @@
 //
 // Continue also resumes a task that a person has stopped. So if your host calls it without being
 // asked to, check [session.Turn.Stopped] of the last turn first, as in the example StopButton. If
-// that is set, continue only if a message is waiting in [session.View.Pending]. The model then reads
-// of the stop before that message.
+// that is set, continue only if [session.View.Pending] has a message that came after the stop. The
+// model then reads of the stop before that message.
 //
 // [the tutorial]: https://github.com/keywave-go/keywave/blob/main/tool/DECLARING.md#sub-agents
 package harness

@@ -4,14 +4,15 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"slices"
 
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
 
-// newStopButton returns the context for one Ask, and the function that stops it. Call it for each
-// message, before you show the button.
+// newStopButton returns the context for one Ask, Answer or Continue, and the function that stops it.
+// Call it each time, before you show the button.
 func newStopButton(request context.Context, agent *harness.Agent) (ctx context.Context, stop func()) {
 	// A browser can end its request before it sends the stop, and only the first cause counts.
 	ctx, cancel := context.WithCancelCause(context.WithoutCancel(request))
@@ -21,12 +22,16 @@ func newStopButton(request context.Context, agent *harness.Agent) (ctx context.C
 	}
 }
 
-// staysStopped reports whether a person has stopped the last turn, and no message is waiting. Only
-// that person should then cause a call of Continue, which would resume the task.
+// staysStopped reports whether a person has stopped the last turn, and no newer message is waiting.
+// Only that person should then cause a call of Continue, which would resume the task.
 func staysStopped(history *session.Log) (stopped bool) {
 	history.View(func(v *session.View) {
-		n := len(v.Turns)
-		stopped = n > 0 && v.Turns[n-1].Stopped && len(v.Pending) == 0
+		if len(v.Turns) == 0 {
+			return
+		}
+		last := v.Turns[len(v.Turns)-1]
+		isNewer := func(m *session.UserMessage) bool { return m.Time.After(last.Cancelled) }
+		stopped = last.Stopped && !slices.ContainsFunc(v.Pending, isNewer)
 	})
 	return stopped
 }

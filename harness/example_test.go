@@ -102,7 +102,9 @@ func Example_resume() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	if staysStopped(history) { // it reads Turn.Stopped: see the example StopButton
+	isStopped := false
+	history.View(func(v *session.View) { isStopped = len(v.Turns) > 0 && v.Turns[len(v.Turns)-1].Stopped })
+	if isStopped { // Continue would resume what a person has stopped
 		return
 	}
 	answer, err := agent.Continue(ctx)

@@ -19,9 +19,10 @@ import (
 // Only the context reaches an Ask before its first request, and only Cancel reaches a paused turn,
 // so a stop button should use both, as the package's example StopButton does.
 //
-// A turn keeps the first cause with which it is cancelled. If the button also ends the browser's
-// request, that can come first, and the stop is then not marked. So derive the context of Ask from
-// [context.WithoutCancel] of the request's.
+// A turn keeps the first cause with which it is cancelled. A browser may hang up just before it sends
+// the stop, which is then not marked. So derive the context of Ask, Answer and Continue from
+// [context.WithoutCancel] of the request's, and add your own timeout if you need one. Nor is a stop
+// marked once the turn has ended, so a host that retries failed turns must remember that stop itself.
 //
 // Text that the model was still streaming is not stored, so the model does not know what the person
 // has read of it. The example KeepTextBeforeAStop keeps that text, and says what this costs.

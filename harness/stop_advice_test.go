@@ -53,18 +53,26 @@ func TestAStopAfterAnotherCauseIsNotMarked(t *testing.T) {
 }
 
 func TestAHostThatChecksTheMarkResumesNoStoppedTask(t *testing.T) {
-	for want, before := range map[string]func(*stopHost){
-		"":                        func(h *stopHost) { h.stop("A") },
-		"A":                       func(h *stopHost) { h.cancel("A", context.Canceled) },
-		"A NOTE | STOPPED | told": func(h *stopHost) { h.stop("A"); h.note("told") },
+	steerAndStop := func(a *harness.Agent) { _ = a.Steer("more"); a.Cancel(harness.ErrStopped) }
+	for _, c := range []struct {
+		before func(*stopHost)
+		want   string
+	}{
+		{func(h *stopHost) { h.stop("A") }, ""},
+		{func(h *stopHost) { h.during = steerAndStop; _ = h.ask("A") }, ""},
+		{func(h *stopHost) { h.cancel("A", context.Canceled) }, "A"},
+		{func(h *stopHost) { h.note("told") }, "told"},
+		{func(h *stopHost) { h.stop("A"); time.Sleep(time.Second); h.note("told") }, "A NOTE | STOPPED | told"},
 	} {
-		h := newStopHost(t)
-		before(h)
-		h.read = ""
-		if !staysStopped(openLog(t, h.saved())) {
-			h.resume()
-		}
-		assert.Equal(t, want, h.read)
+		synctest.Test(t, func(t *testing.T) {
+			h := newStopHost(t)
+			c.before(h)
+			h.read = ""
+			if !staysStopped(openLog(t, h.saved())) {
+				h.resume()
+			}
+			assert.Equal(t, c.want, h.read)
+		})
 	}
 }
 

@@ -227,7 +227,7 @@ type Answer struct {
 type AskWhen uint8
 
 const (
-	AskEach    AskWhen = iota // when the admission would start the call, as with its wave; others continue
+	AskEach    AskWhen = iota // when the call is due, by default with its wave; other calls continue
 	AskInOrder                // the same, but no other call starts before the answer, as in the classic rolling pool
 	AskFirst                  // about all calls of a message, before any of them starts
 )
