@@ -84,8 +84,8 @@ func (r *Report) askToCheck() string {
 		}
 		tools = append(tools, fmt.Sprintf("%.250s", name))
 	}
-	return fmt.Sprintf("In %s, keywave ran calls together whose claims are unchecked. To check them, pass --rules FILE "+
-		"with a rule that says what each of these tools uses: %s.",
+	return fmt.Sprintf("In %s, keywave ran calls together whose claims are unchecked. To look for calls that conflict, "+
+		"pass --rules FILE with a rule that says what each of these tools uses: %s.",
 		count(r.Unchecked, "message"), strings.Join(tools, ", "))
 }
 
