@@ -120,8 +120,8 @@ func TestARecordThatOccursTwiceIsMaskedInBothPlaces(t *testing.T) {
 }
 
 func TestACycleIsLeftForTheServerToReport(t *testing.T) {
-	pointer, slice, members := new(any), make([]any, 1), map[string]any{}
-	*pointer, slice[0], members["self"] = pointer, slice, members
+	pointer, slice, members := new(struct{ Next any }), make([]any, 1), map[string]any{}
+	pointer.Next, slice[0], members["self"] = pointer, slice, members
 	for _, value := range []any{pointer, slice, members} {
 		_, err := json.Marshal(snapshot.Of(value))
 		assert.Error(t, err)
