@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -160,7 +159,9 @@ func TestDetailsAreSentOnRequest(t *testing.T) {
 	log := newSession(t, session.OpenMemory())
 	add(t, log, session.Event{Type: session.Settled, At: "1.1.1", Result: new(tool.Text("<b>done"))})
 	p := openPage(t, log)
-	for seen := []string{}; !slices.Contains(seen, "1.1.1"); seen = places(updates(t, p, "0")()) {
+	next := updates(t, p, "0")
+	for isRead := false; !isRead; { // the page can have read the call, but not yet its result
+		isRead = strings.Contains(fmt.Sprint(next()), "outcome:returned")
 	}
 	for at, want := range map[string][]string{
 		"1.1.1": {"path", "a.go", "old", "1", "Result", "<b>done"}, "1.1": {"User", "Go on.", "Model", ""},
