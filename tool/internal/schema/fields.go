@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -27,10 +28,19 @@ type field struct {
 	unsupported error
 }
 
+// EncodedFields returns the index of each field that encoding/json writes for a struct, in its order.
+func EncodedFields(t reflect.Type) (indexes [][]int) {
+	fields, _ := jsonFields(t) // they need not have a schema
+	for _, f := range fields {
+		indexes = append(indexes, f.Index)
+	}
+	return indexes
+}
+
 // jsonFields returns the fields that encoding/json reads and writes for a struct, in its order.
 // That package does not export its rules, and they differ from those of [reflect.VisibleFields].
-func jsonFields(t reflect.Type) ([]field, error) {
-	var fields []field
+// The error is the first reason why no schema can describe them.
+func jsonFields(t reflect.Type) (fields []field, err error) {
 	taken := map[string]bool{}          // a name hides those in deeper structs
 	expanded := map[reflect.Type]bool{} // a struct can embed a pointer to itself
 	level := []field{{StructField: reflect.StructField{Type: t}}}
@@ -46,7 +56,7 @@ func jsonFields(t reflect.Type) ([]field, error) {
 		}
 		for _, f := range found {
 			if f.unsupported != nil { // the option has its effect even if the name is hidden
-				return nil, fmt.Errorf("field %s: %w", f.Name, f.unsupported)
+				err = cmp.Or(err, fmt.Errorf("field %s: %w", f.Name, f.unsupported))
 			}
 			if taken[f.name] {
 				continue
@@ -56,14 +66,14 @@ func jsonFields(t reflect.Type) ([]field, error) {
 			if len(rivals) == 1 {
 				fields = append(fields, rivals[0])
 			} else if rivals[0].Name != rivals[1].Name { // otherwise Go hides them too
-				return nil, fmt.Errorf("%s and %s have the JSON name %q, so neither gets a value",
-					rivals[0].Name, rivals[1].Name, f.name)
+				err = cmp.Or(err, fmt.Errorf("%s and %s have the JSON name %q, so neither gets a value",
+					rivals[0].Name, rivals[1].Name, f.name))
 			}
 		}
 		level = next
 	}
 	slices.SortFunc(fields, func(a, b field) int { return slices.Compare(a.Index, b.Index) })
-	return fields, nil
+	return fields, err
 }
 
 // rivalsFor returns the fields with a JSON name: those that have it from a tag, or else all.

@@ -18,6 +18,13 @@ type (
 	}
 )
 
+// EncodesItself reports whether a type, or a pointer to it, has a method that encoding/json calls
+// to write it.
+func EncodesItself(t reflect.Type) bool {
+	pointer := reflect.PointerTo(t)
+	return custom(pointer, false) || isText(pointer, false)
+}
+
 // custom reports whether a type has a JSON encoding of its own.
 func custom(t reflect.Type, input bool) bool {
 	if pointee(t) == reflect.TypeFor[json.Number]() {

@@ -18,22 +18,23 @@ func Of[T any](value T) T {
 }
 
 // copies has the copy of each pointer, map and slice seen so far. That ends cycles, and keeps equal
-// references equal, for middleware that masks a record in only one of its places. Embedded pointers
-// are not recorded, because each outer struct can hide other fields.
+// references equal, for middleware that masks a record in only one of its places.
 type copies map[reference]reflect.Value
 
 type reference struct {
-	typ     reflect.Type
+	layout  *layout
 	address uintptr
 	length  int // of a slice
 }
 
 // detach replaces what v refers to by copies. v itself must already be part of the copy.
 func (c copies) detach(v reflect.Value) {
-	if !canRefer(v.Type()) {
-		return
+	if canRefer(v.Type()) {
+		c.detachBy(v, layoutOf(v.Type()))
 	}
-	layout := layoutOf(v.Type())
+}
+
+func (c copies) detachBy(v reflect.Value, layout *layout) {
 	if layout.staysShared {
 		return
 	}
@@ -50,15 +51,15 @@ func (c copies) detach(v reflect.Value) {
 		}
 	default:
 		if !v.IsNil() {
-			v.Set(c.copyOf(v))
+			v.Set(c.copyOf(v, layout))
 		}
 	}
 }
 
 // copyOf returns the copy of a pointer, map or slice. Each is recorded before it is filled, so that
 // a cycle finds it.
-func (c copies) copyOf(v reflect.Value) reflect.Value {
-	original := reference{typ: v.Type(), address: v.Pointer()}
+func (c copies) copyOf(v reflect.Value, layout *layout) reflect.Value {
+	original := reference{layout: layout, address: v.Pointer()}
 	if v.Kind() == reflect.Slice {
 		original.length = v.Len()
 	}
@@ -70,7 +71,11 @@ func (c copies) copyOf(v reflect.Value) reflect.Value {
 	case reflect.Pointer:
 		copied = shallowCopy(v.Elem()).Addr()
 		c[original] = copied
-		c.detach(copied.Elem())
+		if copied.Elem().Kind() == reflect.Struct {
+			c.detachFields(copied.Elem(), layout)
+		} else {
+			c.detach(copied.Elem())
+		}
 	case reflect.Slice:
 		copied = reflect.MakeSlice(v.Type(), v.Len(), v.Len())
 		c[original] = copied
@@ -99,31 +104,17 @@ func (c copies) detachElements(list reflect.Value) {
 }
 
 func (c copies) detachFields(v reflect.Value, layout *layout) {
-	// These come first, or replacing a promoted field would write to the original.
-	for _, index := range layout.embeddedPointers {
-		pointer, exists := fieldAt(v, index)
-		if exists && !pointer.IsNil() {
-			pointer.Set(shallowCopy(pointer.Elem()).Addr())
+	for _, f := range layout.fields {
+		member := v.Field(f.index)
+		if !member.CanSet() { // JSON encodes an embedded struct even if its type is not exported
+			member = reflect.NewAt(member.Type(), member.Addr().UnsafePointer()).Elem()
+		}
+		if f.partial != nil {
+			c.detachBy(member, f.partial)
+		} else {
+			c.detach(member)
 		}
 	}
-	for _, index := range layout.encodedFields {
-		field, exists := fieldAt(v, index)
-		if exists {
-			c.detach(field)
-		}
-	}
-}
-
-// fieldAt returns a field that can be set. It does not exist if it is promoted from a nil pointer.
-func fieldAt(v reflect.Value, index []int) (field reflect.Value, exists bool) {
-	field, err := v.FieldByIndexErr(index)
-	if err != nil {
-		return field, false
-	}
-	if !field.CanSet() { // JSON encodes an embedded struct even if its type is not exported
-		field = reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem()
-	}
-	return field, true
 }
 
 func shallowCopy(v reflect.Value) reflect.Value {

@@ -33,10 +33,10 @@ type (
 		_     sync.Mutex
 		Items []int
 	}
-	streamed struct{ Items []int }
+	custom struct{ Items []int }
 )
 
-func (streamed) MarshalJSONTo() {}
+func (custom) MarshalJSON() ([]byte, error) { return []byte("0"), nil }
 
 func encode(t testing.TB, value any) string {
 	data, err := json.Marshal(value)
@@ -98,10 +98,24 @@ func TestWhatJSONHidesIsNotFollowed(t *testing.T) {
 	}
 }
 
+func TestOnlyTheVisiblePartOfAnEmbeddedStructIsCopied(t *testing.T) {
+	type record struct{ Shown, Hidden []int }
+	type view struct {
+		*record
+		Hidden string
+		Whole  *record
+	}
+	live := &record{[]int{1}, []int{1}}
+	copied := snapshot.Of(view{record: live, Whole: live})
+	assert.NotSame(t, &live.Shown[0], &copied.Shown[0])
+	assert.Same(t, &live.Hidden[0], &copied.record.Hidden[0])
+	assert.NotSame(t, &live.Hidden[0], &copied.Whole.Hidden[0])
+}
+
 func TestLocksAndValuesThatEncodeThemselvesStayShared(t *testing.T) {
 	for _, value := range []any{
 		new(cart), make([]cart, 1), new([1]cart), map[int]cart{1: {}}, new(struct{ V atomic.Value }),
-		big.NewInt(1), json.RawMessage("1"), net.IPv4zero, new(streamed), io.EOF,
+		big.NewInt(1), json.RawMessage("1"), net.IPv4zero, new(custom), io.EOF,
 	} {
 		assert.Equal(t, reflect.ValueOf(value).Pointer(), reflect.ValueOf(snapshot.Of(value)).Pointer(), "%T", value)
 	}
@@ -109,7 +123,7 @@ func TestLocksAndValuesThatEncodeThemselvesStayShared(t *testing.T) {
 	live := &cart{Items: items}
 	assert.Same(t, live, snapshot.Of(struct{ *cart }{live}).cart)
 	assert.Same(t, &items[0], &live.Items[0], "the original is not written to")
-	assert.Same(t, &items[0], &snapshot.Of(streamed{items}).Items[0])
+	assert.Same(t, &items[0], &snapshot.Of(custom{items}).Items[0])
 }
 
 func TestARecordThatOccursTwiceIsMaskedInBothPlaces(t *testing.T) {
@@ -117,6 +131,28 @@ func TestARecordThatOccursTwiceIsMaskedInBothPlaces(t *testing.T) {
 	copied := snapshot.Of([]map[string]int{record, record})
 	delete(copied[0], "salary")
 	assert.Equal(t, "[{},{}]", encode(t, copied))
+}
+
+func TestAnEmbeddedRecordIsMaskedWithItsOtherOccurrence(t *testing.T) {
+	record := &list{[]int{1}}
+	copied := snapshot.Of([]any{record, nested{record}})
+	copied[0].(*list).Items = nil
+	assert.Equal(t, `[{"Items":null},{"Items":null}]`, encode(t, copied))
+}
+
+func TestACycleThroughAnEmbeddedPointerEnds(t *testing.T) {
+	type node struct {
+		Name string
+		Next any
+	}
+	type renamed struct {
+		*node
+		Name string
+	}
+	whole, partly := new(node), new(node)
+	whole.Next, partly.Next = struct{ *node }{whole}, renamed{node: partly}
+	assert.NotSame(t, whole, snapshot.Of(whole))
+	assert.NotSame(t, partly, snapshot.Of(partly).Next.(renamed).node)
 }
 
 func TestACycleIsLeftForTheServerToReport(t *testing.T) {
