@@ -69,13 +69,10 @@ func canTap(t sdk.Transport) bool {
 
 func (t *tap) Write(ctx context.Context, m jsonrpc.Message) error {
 	r, isRequest := m.(*jsonrpc.Request)
-	if !isRequest || !r.IsCall() {
+	if !isRequest {
 		return t.Connection.Write(ctx, m)
 	}
-	var quotes *link.Quotes
-	if strays := t.owner.strays; strays != nil {
-		quotes = strays.Expect(fmt.Sprint(r.ID.Raw()), r.Method) // the SDK's ids are integers
-	}
+	quotes := t.track(r)
 	switch a := answerOf(ctx); {
 	case r.Method == "tools/list":
 		t.listeners.Store(r.ID, t.keepSchemas)
@@ -86,6 +83,19 @@ func (t *tap) Write(ctx context.Context, m jsonrpc.Message) error {
 		defer order.ReportSent(ctx)
 	}
 	return t.Connection.Write(ctx, m)
+}
+
+// track tells the strays of a request or a cancel that is about to be sent. It returns the quotes
+// of a request, or nil.
+func (t *tap) track(r *jsonrpc.Request) *link.Quotes {
+	switch strays := t.owner.strays; {
+	case strays == nil:
+	case r.IsCall():
+		return strays.Expect(fmt.Sprint(r.ID.Raw()), r.Method) // the SDK's ids are integers
+	case r.Method == "notifications/cancelled":
+		strays.GiveUp(link.IDKey(link.Raw(r.Params, "requestId")))
+	}
+	return nil
 }
 
 func (t *tap) keepSchemas(r *jsonrpc.Response) {

@@ -107,8 +107,8 @@
 // request was unanswered. Otherwise it could show one conversation the data of another, so it only
 // becomes a warning in [Server.Log]. Nothing is quoted if the server has a [Server.Transport].
 //
-// A request stays unanswered after a cancel, a timeout or a status such as 500, unless it has quoted
-// such an error. So over stdio and HTTP+SSE, one cancel can end the quotes for the rest of the
+// A request stays unanswered after a cancel, a timeout or a status such as 500, unless it had got
+// such an error before. So over stdio and HTTP+SSE, one cancel can end the quotes for the rest of the
 // connection. If a server sends an error about a request that already counts as answered, the next
 // call can still quote it. To rule this out, give each tenant a Client of its own.
 //

@@ -25,6 +25,8 @@ import (
 type carelessServer struct {
 	form    string // where that error comes
 	session *io.PipeWriter
+
+	refusesCancels bool
 }
 
 func (s *carelessServer) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -47,6 +49,8 @@ func (s *carelessServer) RoundTrip(r *http.Request) (*http.Response, error) {
 		out = s.session
 	}
 	switch {
+	case q.Method == "notifications/cancelled" && s.refusesCancels:
+		go io.WriteString(s.session, `data: {"jsonrpc":"2.0","id":null,"error":{"code":-32600,"message":"invalid"}}`+"\n\n")
 	case order == "refused":
 		response.StatusCode, response.Body = http.StatusTooManyRequests, http.NoBody
 	case order != "":
@@ -70,7 +74,7 @@ func TestAnErrorWithoutAnIDStaysInItsConversation(t *testing.T) {
 	for _, form := range []string{"open response", "closed response", "session stream", "sse"} {
 		for _, other := range []string{"earlier", "refused", "parallel", "cancelled"} {
 			t.Run(form+"/"+other, func(t *testing.T) {
-				http.DefaultTransport = &carelessServer{form: form}
+				http.DefaultTransport = &carelessServer{form: form, refusesCancels: other == "cancelled"}
 				synctest.Test(t, func(t *testing.T) { testTwoConversations(t, form, other) })
 			})
 		}
@@ -80,6 +84,7 @@ func TestAnErrorWithoutAnIDStaysInItsConversation(t *testing.T) {
 func testTwoConversations(t *testing.T, form, other string) {
 	var log strings.Builder
 	server := mcp.Server{Name: "s", URL: "http://server.invalid/mcp", Log: slog.New(slog.NewTextHandler(&log, nil))}
+	server.CancelWait = 2 * time.Second
 	if form == "sse" {
 		server.Type = "sse"
 	}

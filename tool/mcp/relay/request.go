@@ -86,6 +86,7 @@ func (r *relay) abandon(q *request) {
 		return
 	}
 	q.unwanted = true
+	r.strays.GiveUp(q.id)
 	if !q.mayBeChanging() {
 		r.close(q)
 		return

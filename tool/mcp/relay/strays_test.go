@@ -3,6 +3,7 @@ package relay
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 )
@@ -53,4 +54,20 @@ func TestAnErrorThatCanBeAboutAnotherRequestIsOnlyPassedOn(t *testing.T) {
 			assert.Equal(w, c.isQuoted, strings.Contains(got, "private"), "%+v", c)
 		})
 	}
+}
+
+func TestARefusedCancelOfAWriteDoesNotPassItsErrorToTheNextCall(t *testing.T) {
+	inWorld(t, noRules(), func(w *world) {
+		w.client.say(toolCall(1, "a"), `{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":1}}`)
+		w.server.say(`{"jsonrpc":"2.0","id":null,"error":{"code":-32600,"message":"invalid request"}}`)
+		time.Sleep(time.Minute)
+		w.client.say(toolCall(2, "b"))
+		w.server.say(`{"jsonrpc":"2.0","id":null,"error":{"message":"private"}}`)
+		w.client.got()
+
+		w.server.End()
+		got := strings.Join(w.client.got(), "\n")
+		assert.Contains(w, got, "may have had an effect")
+		assert.NotContains(w, got, "private")
+	})
 }

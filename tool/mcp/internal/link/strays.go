@@ -77,6 +77,16 @@ func (s *Strays) Expect(id, method string) *Quotes {
 	return q
 }
 
+// GiveUp is called before the cancel of a request is sent. Some servers answer a cancel with an
+// error, which must not be taken for their last word on the request.
+func (s *Strays) GiveUp(id string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if q := s.unanswered[id]; q != nil {
+		q.isGivenUp = true
+	}
+}
+
 // note reads messages of the server. If they came in an HTTP response, posted has its requests.
 func (s *Strays) note(packet Packet, posted []*Quotes) {
 	for _, m := range packet.Messages {
@@ -133,7 +143,7 @@ func (s *Strays) assign(text string, code int, posted []*Quotes) (isWithheld boo
 		if len(q.texts) > maxStrays {
 			q.texts = q.texts[1:]
 		}
-		// Some servers refuse a cancel, and report on the cancelled request only after that.
+		// "Unknown method" can also answer the cancel of an earlier request.
 		mayAnswerCancel := q.isGivenUp || code == codeNoMethod
 		if !mayAnswerCancel {
 			q.isExplained = true
