@@ -23,7 +23,8 @@ func (r *Report) Summary() []string {
 		say("The times of MCP calls are the client's. They overlap too if the server, or keywave mcp, made a call wait.")
 	}
 	if r.claimsDisagree {
-		say("keywave ran calls together that conflict by your rules. Either a tool claims too little, or its rule claims too much.")
+		say("By your rules, keywave should have kept some calls apart. Compare their tools with those rules: " +
+			"correct a tool that claims too little, and narrow a rule that covers more than its tool uses.")
 	}
 	if r.Unchecked > 0 {
 		all = append(all, r.askToCheck())

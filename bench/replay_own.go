@@ -74,6 +74,9 @@ func mayHaveOwnData(a, b ruling) bool {
 func (t *recordedTools) checkClaims(m *transcript.Message, calls []Call) (v verdict) {
 	rulings := make([]ruling, len(calls))
 	for i, c := range m.Calls {
+		if c.Started.IsZero() {
+			return verdict{lacksTimes: true}
+		}
 		rulings[i] = t.rulingOf(m, c)
 		for j, before := range m.Calls[:i] {
 			if endsBefore(before, c) || endsBefore(c, before) {
@@ -97,11 +100,6 @@ func (t *recordedTools) checkClaims(m *transcript.Message, calls []Call) (v verd
 		}
 	}
 	return v
-}
-
-// hasStarts can be false only for a message that a caller has made, instead of reading it from a log.
-func hasStarts(m *transcript.Message) bool {
-	return !slices.ContainsFunc(m.Calls, func(c *transcript.Call) bool { return c.Started.IsZero() })
 }
 
 // endsBefore reports whether a had ended when b started. A call without an end was still running

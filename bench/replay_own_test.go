@@ -85,3 +85,12 @@ func TestAnotherAgentsOverlapIsNotBlamedOnClaims(t *testing.T) {
 	assert.Len(t, r.Overlaps, 1)
 	assert.NotContains(t, strings.Join(r.Summary(), " "), "your rules")
 }
+
+func TestAMissingStartDoesNotTurnGuessesIntoOverlaps(t *testing.T) {
+	m := message("1", "edit - 0 1", "edit - 0 1", "put a 2 3")
+	m.Calls[0].Arguments, m.Calls[1].Arguments = `{"path":"a"}`, `{"path":"a"}`
+	m.Calls[2].Started = time.Time{}
+	r := replayOwn(nil, m)
+	assert.Empty(t, r.Overlaps)
+	assert.Equal(t, 1, r.NoStart)
+}

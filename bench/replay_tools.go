@@ -55,7 +55,7 @@ func (t *recordedTools) calls(m *transcript.Message) ([]Call, verdict) {
 		calls[i] = Call{Name: c.Name, Detail: detail(c.Arguments), class: class, unfit: err}
 	}
 	var v verdict
-	if m.Agent == ofKeywave && hasStarts(m) {
+	if m.Agent == ofKeywave {
 		trustOverlaps(m, calls)
 		v = t.checkClaims(m, calls)
 	} else {
