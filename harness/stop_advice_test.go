@@ -43,6 +43,33 @@ func TestTheStopButtonWorksAtAnyMoment(t *testing.T) {
 	}
 }
 
+func TestTheStopButtonAlsoStopsAnswerAndContinue(t *testing.T) {
+	for _, isPaused := range []bool{true, false} {
+		h := newStopHost(t)
+		if isPaused {
+			h.replies = []session.Message{calls("pay")}
+			require.ErrorIs(t, h.ask("A"), tool.ErrPending)
+		} else {
+			h.cancel("A", context.Canceled)
+		}
+		open := h.questions()
+		h.with(func(a *harness.Agent) {
+			request, hangUp := context.WithCancel(t.Context())
+			ctx, stop := newStopButton(request, a)
+			h.during = func(*harness.Agent) { hangUp(); stop() }
+			var err error
+			if isPaused {
+				_, err = a.Answer(ctx, open[0].ID, tool.Answer{Allow: true})
+			} else {
+				_, err = a.Continue(ctx)
+			}
+			assert.ErrorIs(t, err, harness.ErrStopped)
+		})
+		require.NoError(t, h.ask("B"))
+		assert.Regexp(t, `NOTE \| STOPPED \| B$`, h.read)
+	}
+}
+
 func TestAStopAfterAnotherCauseIsNotMarked(t *testing.T) {
 	h := newStopHost(t)
 	request, hangUp := context.WithCancel(t.Context())
