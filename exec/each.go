@@ -17,8 +17,8 @@ import (
 // "Claims that depend on earlier calls" in the package documentation. It can run while the bodies
 // of other calls do.
 //
-// body must return nothing that a later call changes, such as a slice or map of the tool's own
-// state. That call can run before done gets the result, so copy or encode such data in body.
+// A later call can run before done gets a result. So body must not return a slice, map or pointer
+// into state that other calls change: copy or encode such data in body.
 //
 // The context of body is cancelled when body returns. For work that must continue, see [Detach].
 //

@@ -21,8 +21,10 @@ import (
 //
 // A turn keeps the first cause with which it is cancelled. A browser may hang up just before it sends
 // the stop, which is then not marked. So derive the context of Ask, Answer and Continue from
-// [context.WithoutCancel] of the request's, and add your own timeout if you need one. Nor is a stop
-// marked once the turn has ended, so a host that retries failed turns must remember that stop itself.
+// [context.WithoutCancel] of the request's, and add your own timeout if you need one.
+//
+// A stop that comes after the end of a turn is not marked. If your host retries failed turns, let
+// the button call off the retry too.
 //
 // Text that the model was still streaming is not stored, so the model does not know what the person
 // has read of it. The example KeepTextBeforeAStop keeps that text, and says what this costs.

@@ -129,8 +129,8 @@ type Spec[In, Out any] struct {
 	// or nothing, or if the content is no longer what Render returns for out, the content is cut
 	// in its middle. In [Pipeline.Finish], out is decoded from the Value of the result.
 	//
-	// If Shorten is set, Run must return nothing that a later call changes, such as a slice or map
-	// of the tool's own state. Shorten and Render can read out after the call's claims have ended.
+	// If Shorten is set, both it and Render can be called after the call's claims have ended. Run
+	// must then return a copy of any slice, map or pointer whose data a later call changes.
 	//
 	// Nested calls, such as those of a program, have no budget. For them, [Invocation.Parent] is set.
 	Shorten func(in In, out Out, room int) []Block

@@ -60,7 +60,7 @@ func receiveOpenAI(ctx context.Context, client openai.Client, request responses.
 		case "response.completed", "response.incomplete":
 			// The streamed calls are not run instead, because a gateway may have run them itself.
 			if hasCalls && !slices.ContainsFunc(event.Response.Output, isMoreThanReasoning) {
-				return nil, errors.New("the server's last event lacks the calls that it has streamed, so they were not run")
+				return nil, errors.New("the server's last event lacks the calls that it has streamed, so they were not run here")
 			}
 			return &event.Response, nil
 		case "response.failed":
