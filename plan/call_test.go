@@ -3,10 +3,12 @@ package plan_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"github.com/keywave-go/keywave/plan"
@@ -44,6 +46,44 @@ func TestConflict(t *testing.T) {
 		a, b := anyCall.Draw(t, "a"), anyCall.Draw(t, "b")
 		assert.Equal(t, plantest.Conflict(a, b), plan.Conflict(a, b))
 		assert.Equal(t, plantest.Exclusive(a), a.Exclusive())
+	})
+}
+
+func TestAJoinedCallStandsForAllItsParts(t *testing.T) {
+	assert.Equal(t, plan.Call{}, plan.Join())
+	rapid.Check(t, func(t *rapid.T) {
+		parts := plantest.Messages().Draw(t, "parts")
+		for i := range parts { // the generator seldom varies these
+			parts[i].ConcurrencySafe = rapid.Bool().Draw(t, "safe")
+			parts[i].MakesCalls = rapid.Bool().Draw(t, "makes calls")
+		}
+		var claims []plan.Claim
+		for _, part := range parts {
+			claims = append(claims, part.Claims...)
+		}
+		usesResources := slices.ContainsFunc(parts, func(c plan.Call) bool { return !c.MakesCalls })
+
+		joined := plan.Join(parts...)
+		assert.ElementsMatch(t, claims, joined.Claims)
+		assert.Equal(t, slices.ContainsFunc(parts, plantest.Exclusive), joined.Exclusive())
+		assert.Equal(t, !usesResources, joined.MakesCalls)
+	})
+}
+
+func TestP10OverlapNamesTheFirstConflictOfTwoSafeCalls(t *testing.T) {
+	only := func(c plan.Claim) plan.Call { return plan.Call{ConcurrencySafe: true, Claims: []plan.Claim{c}} }
+	rapid.Check(t, func(t *rapid.T) {
+		a, b := anyCall.Draw(t, "a"), anyCall.Draw(t, "b")
+		bothSafe := !plantest.Exclusive(a) && !plantest.Exclusive(b)
+		first := slices.IndexFunc(a.Claims, func(c plan.Claim) bool { return plantest.Conflict(only(c), b) })
+
+		ofA, ofB, found := plan.Overlap(a, b)
+		require.Equal(t, bothSafe && first >= 0, found)
+		if found {
+			assert.Equal(t, a.Claims[first], ofA)
+			assert.Contains(t, b.Claims, ofB)
+			assert.True(t, plantest.Conflict(only(ofA), only(ofB)))
+		}
 	})
 }
 
