@@ -2,6 +2,7 @@ package plan_test
 
 import (
 	"crypto/sha3"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -36,26 +37,67 @@ func finish(a plan.Admission, calls ...int) {
 // compare compares an Admission with a naive one in random histories.
 func compare(t *testing.T, open, naive func() plan.Admission, opts ...plantest.Option) {
 	t.Helper()
-	plantest.Test(t, func() plan.Admission { return repeating{open()} }, append(opts, plantest.Like(naive))...)
+	plantest.Test(t, func() plan.Admission { return &repeating{Admission: open()} }, append(opts, plantest.Like(naive))...)
 }
 
 // A repeating Admission reports everything twice, and also calls that do not exist. This must change nothing.
-type repeating struct{ plan.Admission }
+type repeating struct {
+	plan.Admission
+	unused int // the index that the next call gets
+}
 
-func (r repeating) Start(i int, c plan.Call) bool {
+func (r *repeating) Submit(calls ...plan.Call) {
+	r.unused += len(calls)
+	r.Admission.Submit(calls...)
+}
+
+func (r *repeating) Start(i int, c plan.Call) bool {
 	return r.Admission.Start(i, c) && !r.Admission.Start(i, c) && !r.Admission.Start(-1, c) && !r.Admission.Start(1000, c)
 }
 
-func (r repeating) Settle(i int) {
-	for _, i := range []int{i, i, -1, 1000} {
+func (r *repeating) Settle(i int) {
+	for _, i := range []int{i, i, -1, r.unused, 1000} {
 		r.Admission.Settle(i)
 	}
 }
 
-func (r repeating) Commit(i int) {
-	for _, i := range []int{i, i, -1, 1000} {
+func (r *repeating) Commit(i int) {
+	for _, i := range []int{i, i, -1, r.unused, 1000} {
 		r.Admission.Commit(i)
 	}
+}
+
+// This test comes before the random histories, because their calls of Blocked can hang if it fails.
+func TestA11AnApprovalHoldsUpOnlyTheCallsThatConflict(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		name := rapid.SampledFrom([]string{"waves", "keyed"}).Draw(t, "admission")
+		a := admissions[name]()
+		var calls []plan.Call
+		var heldUp []plan.Call // the calls that wait for an approval, directly or through others
+		for _, message := range rapid.SliceOfN(plantest.Messages(), 2, 6).Draw(t, "messages") {
+			message = slices.DeleteFunc(message, plantest.Exclusive) // these also wait for commits
+			first := len(calls)
+			calls = append(calls, message...)
+			a.Submit(message...)
+			started, asks := map[int]bool{}, map[int]bool{}
+			for i, ok := a.Next(); ok; i, ok = a.Next() {
+				require.True(t, a.Start(i, calls[i]))
+				started[i], asks[i] = true, rapid.Bool().Draw(t, "asks")
+				if asks[i] {
+					a.Wait(i)
+				} else {
+					a.Settle(i)
+				}
+			}
+			for i := first; i < len(calls); i++ {
+				mustWait := slices.ContainsFunc(heldUp, func(c plan.Call) bool { return plantest.Conflict(c, calls[i]) })
+				require.Equal(t, !mustWait, started[i], "call %d has started", i+1)
+				if mustWait || asks[i] {
+					heldUp = append(heldUp, calls[i])
+				}
+			}
+		}
+	})
 }
 
 func TestA1ConflictingCallsNeverRunAtTheSameTime(t *testing.T) {
@@ -210,11 +252,20 @@ func TestBlockedNamesTheCallAndTheReason(t *testing.T) {
 		{"serial", []plan.Call{read, plan.Free()}, "call 1 (order)"},
 		{"first-fit", []plan.Call{plan.Free(), write, plan.Free(), write}, "call 2 (write a)"},
 	} {
-		a := admissions[tt.admission]()
-		a.Submit(tt.calls...)
-		by, blocked := a.Blocked(len(tt.calls) - 1)
-		assert.True(t, blocked, tt.admission)
-		assert.Equal(t, tt.want, by.String(), "%s: %v", tt.admission, tt.calls)
+		last := len(tt.calls) - 1
+		for _, changes := range []bool{false, true} {
+			a, submitted := admissions[tt.admission](), slices.Clone(tt.calls)
+			if changes { // the reason follows the latest classification
+				submitted[last] = plan.Call{}
+			}
+			a.Submit(submitted...)
+			if changes {
+				assert.False(t, a.Start(last, tt.calls[last]), tt.admission)
+			}
+			by, blocked := a.Blocked(last)
+			assert.True(t, blocked, tt.admission)
+			assert.Equal(t, tt.want, by.String(), "%s: %v", tt.admission, submitted)
+		}
 	}
 }
 
