@@ -21,29 +21,39 @@ func TestP5LongMessagesHaveTheNaivePlan(t *testing.T) {
 	})
 }
 
-// Transfers between three accounts, each with a receipt. Allocations stand in for time.
-func TestFirstFitIsLinearWithAKeyForEachCall(t *testing.T) {
-	calls := make([]plan.Call, 500)
-	for i := range calls {
-		calls[i] = plan.Writes(fmt.Sprint(i%3), fmt.Sprint((i+1)%3), fmt.Sprint("receipt", i))
+// plainKeys has kinds of long messages. Each function returns call i of one.
+var plainKeys = map[string]func(i int) plan.Call{
+	"distinct": func(i int) plan.Call { return plan.Writes(file(i)) },
+	"one":      func(int) plan.Call { return plan.Writes("file") },
+	"pairs":    func(i int) plan.Call { return plan.Writes(file(i%3), file((i+1)%3)) },
+	"mixed": func(i int) plan.Call {
+		return []plan.Call{{}, plan.Writes("file"), plan.Reads("file"), plan.Writes("file", file(i))}[i%4]
+	},
+	// Transfers between three accounts, each with a receipt.
+	"transfers": func(i int) plan.Call {
+		return plan.Writes(fmt.Sprint(i%3), fmt.Sprint((i+1)%3), fmt.Sprint("receipt", i))
+	},
+}
+
+func file(i int) string { return fmt.Sprint("file", i) }
+
+// Allocations stand in for time.
+func TestFirstFitIsLinearWithPlainKeys(t *testing.T) {
+	for name, call := range plainKeys {
+		calls := make([]plan.Call, 500)
+		for i := range calls {
+			calls[i] = call(i)
+		}
+		cost := func(n int) float64 {
+			return testing.AllocsPerRun(1, func() { plan.NewFirstFit().Submit(calls[:n]...) })
+		}
+		require.Less(t, cost(500), 15*cost(50), name)
 	}
-	cost := func(n int) float64 {
-		return testing.AllocsPerRun(1, func() { plan.NewFirstFit().Submit(calls[:n]...) })
-	}
-	require.Less(t, cost(500), 15*cost(50))
 }
 
 // BenchmarkFirstFit reports how many times as long 10,000 calls take as 1,000. Linear is 10.
 func BenchmarkFirstFit(b *testing.B) {
-	key := func(i int) string { return fmt.Sprint("file", i) }
-	for name, call := range map[string]func(i int) plan.Call{
-		"distinct": func(i int) plan.Call { return plan.Writes(key(i)) },
-		"one":      func(int) plan.Call { return plan.Writes("file") },
-		"pairs":    func(i int) plan.Call { return plan.Writes(key(i%3), key((i+1)%3)) },
-		"mixed": func(i int) plan.Call {
-			return []plan.Call{{}, plan.Writes("file"), plan.Reads("file"), plan.Writes("file", key(i))}[i%4]
-		},
-	} {
+	for name, call := range plainKeys {
 		b.Run("keys="+name, func(b *testing.B) {
 			calls := make([]plan.Call, 10_000)
 			for i := range calls {
