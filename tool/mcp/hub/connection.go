@@ -107,6 +107,12 @@ func (c *connection) accept(ctx context.Context, r *jsonrpc.Request) bool {
 	}
 	revision := link.Member[string](r.Params, "_meta", sdk.MetaKeyProtocolVersion)
 	request := &openRequest{isSessionless: revision >= sessionless}
+	if r.Method == "logging/setLevel" && !request.isSessionless {
+		// go-sdk's client names no revision in this request, so the SDK would refuse it after
+		// [keepRevisionOpen]. The level has no effect, because the hub sends no log messages.
+		_ = c.Connection.Write(ctx, &jsonrpc.Response{ID: r.ID, Result: []byte("{}")})
+		return false
+	}
 	if isCall {
 		request.call = c.openCall(r)
 	}

@@ -78,6 +78,18 @@ func TestAClientThatWaitsForDiscoverKeepsItsRevision(t *testing.T) {
 	})
 }
 
+// The client of go-sdk names no revision in this request.
+func TestAClientCanSetItsLogLevelAfterDiscover(t *testing.T) {
+	const setLevel = `"id":3,"method":"logging/setLevel",`
+	synctest.Test(t, func(t *testing.T) {
+		send := talk(t, lateServer)
+		send(discover)
+		assert.Contains(t, send(setLevel+newMeta), "method not found", "that revision has removed it")
+		assert.JSONEq(t, `{"jsonrpc":"2.0","id":3,"result":{}}`, send(setLevel+`"params":{"level":"info"}`))
+		assert.Contains(t, send(initialize), `"protocolVersion":"2025-11-25"`, "the revision is still open")
+	})
+}
+
 // If keywave starts late, the SDK can read the cancel in time to skip server/discover.
 func TestACancelBeforeInitializeDoesNotHideTheRoots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
