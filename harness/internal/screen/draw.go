@@ -36,7 +36,6 @@ const Legend = "░ waits   █ runs   · done, but waits for earlier calls"
 
 // Draw writes a session: what was said, the calls of each step in time, and what came of them.
 func Draw(out Output, v *session.View) {
-	nameOf := func(r row) string { return r.number + " " + logLabel(v.Dir, r.call.Call) }
 	for _, t := range v.Turns {
 		for _, s := range t.Steps {
 			for _, m := range s.Told {
@@ -49,7 +48,7 @@ func Draw(out Output, v *session.View) {
 				fmt.Fprintln(out, "model:", text(s.Message.Content))
 			}
 			fmt.Fprint(out, heading(v, s))
-			drawNamed(out, nameOf, s, time.Time{}, details)
+			drawRows(out, v.Dir, logArguments, s, time.Time{}, details)
 		}
 		switch {
 		case !t.Paused.IsZero() && t.Ended.IsZero():
@@ -126,12 +125,12 @@ const minName, minBar = 24, 10 // columns
 // drawCalls draws the calls of a step until now, or until the last event if now is zero.
 // Under each call stand the lines that below returns. Paths below dir are shown as relative.
 func drawCalls(out Output, dir string, s *session.Step, now time.Time, below func(*session.Call) string) {
-	nameOf := func(r row) string { return r.name(dir) }
-	drawNamed(out, nameOf, s, now, below)
+	noArguments := func(tool.Call) string { return "" }
+	drawRows(out, dir, noArguments, s, now, below)
 }
 
-// drawNamed is like [drawCalls], with a function that names each row.
-func drawNamed(out Output, nameOf func(row) string, s *session.Step, now time.Time, below func(*session.Call) string) {
+// drawRows is like [drawCalls], with a function that returns what follows the name of each call.
+func drawRows(out Output, dir string, argumentsOf func(tool.Call) string, s *session.Step, now time.Time, below func(*session.Call) string) {
 	all := rows(s.Calls, "  ")
 	if len(all) == 0 {
 		return
@@ -139,7 +138,7 @@ func drawNamed(out Output, nameOf func(row) string, s *session.Step, now time.Ti
 	end := now
 	names, statuses, notes := 0, 0, 0
 	for _, r := range all {
-		names = max(names, widthOf(nameOf(r)))
+		names = max(names, widthOf(r.name(dir)+argumentsOf(r.call.Call)))
 		statuses = max(statuses, widthOf(status(r.call)))
 		notes = max(notes, widthOf(status(r.call)+waited(r.call)))
 		for _, at := range []time.Time{r.call.Started, r.call.Settled, r.call.Committed} {
@@ -161,10 +160,10 @@ func drawNamed(out Output, nameOf func(row) string, s *session.Step, now time.Ti
 		if narrow && wait != "" {
 			wait = "\n   " + strings.TrimPrefix(wait, ",")
 		}
-		name := nameOf(r)
-		line := shortName(name, names)
+		name := r.name(dir)
+		line := withArguments(name, argumentsOf(r.call.Call), names)
 		under := below(r.call)
-		if line != name && now.IsZero() { // while calls run, a long script would hide the other rows
+		if widthOf(name) > names && now.IsZero() { // while calls run, a long script would hide the other rows
 			under = wholeCommand(r.call.Call, out.Width) + under
 		}
 		line += strings.Repeat(" ", names-widthOf(line))

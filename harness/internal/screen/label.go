@@ -36,11 +36,17 @@ func labelIn(dir string, c tool.Call) string {
 // logLabel is like [labelIn], and adds short arguments to a call without a subject. It is not for
 // the output of an agent: see [outcome.ShortArguments].
 func logLabel(dir string, c tool.Call) string {
-	label := labelIn(dir, c)
-	if label != c.Name {
-		return label
+	return labelIn(dir, c) + logArguments(c)
+}
+
+// logArguments returns what [logLabel] adds, with a space before it.
+func logArguments(c tool.Call) string {
+	arguments := outcome.ShortArguments(c.Arguments)
+	hasSubject := Label(c) != c.Name
+	if hasSubject || arguments == "" {
+		return ""
 	}
-	return strings.TrimSpace(label + " " + outcome.ShortArguments(c.Arguments))
+	return " " + arguments
 }
 
 // relative removes a directory from the beginning of a path, and leaves other paths as they are.

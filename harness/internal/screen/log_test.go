@@ -34,3 +34,21 @@ func TestOnlyALogNamesCallsByTheirArguments(t *testing.T) {
 	assert.Equal(t, "1.1.1 receive bin=A2 qty=1 runs", Printer{ForLog: true}.describe(v, started))
 	assert.Equal(t, "1.1.1 receive runs", Printer{}.describe(v, started))
 }
+
+func TestANarrowLogCutsArgumentsBeforeTheNameOfTheTool(t *testing.T) {
+	call := tool.Call{Name: "github__get_pull_request_files", Arguments: `{"owner":"example","pull":7}`}
+	step := &session.Step{Calls: []*session.Call{{Call: call}}}
+	v := &session.View{Turns: []*session.Turn{{Steps: []*session.Step{step}}}}
+	besideName := widthOf(status(step.Calls[0])) + minBar + 2
+	for columns, want := range map[int]string{
+		55: "  1 github__get_pull_request_files owner=example pull=7 ",
+		54: "  1 github__get_pull_request_files owner=example pull… ",
+		36: "  1 github__get_pull_request_files … ",
+		35: "  1 github__get_pull_request_files  ",
+		33: "  1 github__get_…ll_request_files ",
+	} {
+		var log strings.Builder
+		Draw(Output{&log, columns + besideName}, v)
+		assert.Contains(t, log.String(), "\n"+want)
+	}
+}

@@ -54,6 +54,19 @@ func shortName(name string, columns int) string {
 	return fitting(name, (columns-1)/2) + "…" + tail
 }
 
+// withArguments appends as much of the arguments to a name as fits. It cuts them before the name,
+// which says more about a call.
+func withArguments(name, arguments string, columns int) string {
+	room := columns - widthOf(name)
+	switch {
+	case widthOf(arguments) <= room:
+		return name + arguments
+	case room < widthOf(" …"):
+		return shortName(name, columns)
+	}
+	return name + fitting(arguments, room-1) + "…"
+}
+
 // breakLine splits a line into rows. A character that is wider than a row gets one of its own.
 func breakLine(line string, columns int) []string {
 	rows, used := []string{""}, 0
