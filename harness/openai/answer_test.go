@@ -73,6 +73,27 @@ func TestIndexesThatStartAgainDoNotReorderCalls(t *testing.T) {
 	assert.Equal(t, "abc", got[0].ID+got[1].ID+got[2].ID)
 }
 
+// The stream closes the calls a, b and c in that order, and its last event does not repeat them.
+func TestCallsOfAResponseKeepTheOrderOfTheirIndexes(t *testing.T) {
+	for indexes, want := range map[[3]string]string{
+		{"10", "0", "2"}:   "bca",
+		{"1", "0", "1"}:    "abc",
+		{"2", "1", "null"}: "abc",
+		{"2", "1", "-1"}:   "abc",
+		{"2", "1", `"x"`}:  "abc",
+	} {
+		var stream []string
+		for i, id := range []string{"a", "b", "c"} {
+			item := fmt.Sprintf(`{"type":"function_call","call_id":%q,"name":"f","arguments":"{}"}`, id)
+			stream = append(stream, itemEvent(item+`,"output_index":`+indexes[i]))
+		}
+		stream = append(stream, `{"type":"response.completed","response":{`+ending+`,"output":[]}}`)
+		got := newScript(t, Config{API: Responses}, events(stream...)).step().Calls
+		require.Len(t, got, 3)
+		assert.Equal(t, want, got[0].ID+got[1].ID+got[2].ID, indexes)
+	}
+}
+
 func TestAnswersAreJudgedAsByParseCalls(t *testing.T) {
 	choice := func(reason, members string) string {
 		return `{"finish_reason":"` + reason + `","message":{` + members + `}}`

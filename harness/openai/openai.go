@@ -37,7 +37,9 @@
 //	})
 //	agent, err := harness.New(ctx, log, harness.Config{Model: model, Tools: tools, Window: 1_000_000})
 //
-// Thought signatures are sent back. For Vertex, pass a Client that renews its tokens.
+// The thought signatures of calls are sent back. That of a text is lost unless the server puts it
+// into the message's extra_content or thought_signature, which LiteLLM does not. For Vertex, pass a
+// Client that renews its tokens.
 //
 // For Claude, use the module harness/kwanthropic/v2. Anthropic's own compatible endpoint is meant only
 // for trying its models, and does not cache the conversation.
@@ -74,6 +76,7 @@
 //   - A short message of the assistant is put between results and a message of the user.
 //   - Reasoning that the server does not take back is left out.
 //   - If the server demands reasoning with every answer, those without any get a placeholder.
+//     In a chat it is one space, which also replaces an empty reasoning_content.
 //   - Alternatives at the top of a schema move to its description.
 //   - If none of these helps, the ids of calls are sent as nine letters or digits, as Mistral's models
 //     demand. The log keeps the original ids.
@@ -82,8 +85,9 @@
 // with placeholders is tried without them before it is given up, or at once if the error is about
 // reasoning. If that helps, all sessions leave them out until they are demanded again. If not, it
 // costs up to two more requests, also for each shorter conversation that the agent then tries. There
-// is no such try after a broken connection, or after an error about the key, the credit, the model's
-// name, the rate, the length or a provider's policy.
+// is no such try after a broken connection, or after an error about the key, the credit, the rate or
+// the length. Nor is there one after an error about the model's name or a provider's policy, if this
+// package knows its words.
 //
 // A session can also hold real reasoning from the other provider. That is left out only if this
 // package knows the words of the refusal. Otherwise that session fails, or is cut like a long one.
@@ -265,7 +269,8 @@ func (m *model) try(ctx context.Context, r harness.Request, w workarounds, tried
 			m.learnFrom(tried.placeholders)
 			return m.message(&a)
 		}
-		tried.lastFailure = m.fail(err, kindOf(err))
+		reported := tried.placeholders.errorToReport(err)
+		tried.lastFailure = m.fail(reported, kindOf(reported))
 		pause, again := pauseAfter(err, attempt)
 		if a.text.Len() > 0 || !again && len(a.calls) > 0 {
 			a.reason, a.endCode = m.describe(err), codeOf(err)
@@ -298,8 +303,8 @@ func (m *model) try(ctx context.Context, r harness.Request, w workarounds, tried
 			continue
 		}
 		if !again {
-			tried.givenUpAt = tried.placeholders.errorToReport(err)
-			return session.Message{}, m.fail(tried.givenUpAt, kindOf(tried.givenUpAt))
+			tried.givenUpAt = reported
+			return session.Message{}, tried.lastFailure
 		}
 		m.notify(err, fmt.Sprint("in ", pause.Round(time.Second)))
 		select {

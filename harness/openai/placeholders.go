@@ -66,9 +66,12 @@ func (p *placeholderTrial) endIfDemanded(w workarounds) {
 }
 
 // errorToReport keeps the trial from hiding the first failure. The last one may be a demand for
-// placeholders in unknown words, at which the agent would cut the history.
+// placeholders, which only the trial has caused. In unknown words, it would also make the agent cut
+// the history.
 func (p placeholderTrial) errorToReport(last error) error {
-	if p.isOn && isUnexplained(last) {
+	s, isOfServer := errors.AsType[*serverError](last)
+	isDemand := isOfServer && demandsReasoning.Match(s.body)
+	if p.isOn && (isDemand || isUnexplained(last)) {
 		return p.cause
 	}
 	return last

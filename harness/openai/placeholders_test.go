@@ -1,12 +1,14 @@
 package openai
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -16,7 +18,7 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
-var placeholder = regexp.MustCompile(`"reasoning_content":""|"text":"None\."`)
+var placeholder = regexp.MustCompile(`"reasoning_content":" "|"text":"None\."`)
 
 // A provider returns its refusal of a request, or nil.
 type provider func(request string) http.HandlerFunc
@@ -158,6 +160,33 @@ func TestARefusalWithoutPlaceholdersDoesNotHideAnOutage(t *testing.T) {
 		assert.ErrorIs(t, g.ask(down, refusing(always, whole(400, "no"))), ErrUnavailable)
 		assert.ErrorIs(t, g.ask(down, refusing(always, whole(413, "no"))), harness.ErrTooLong)
 	})
+}
+
+func TestADeadlineNamesTheOutageAndNotTheDemandForPlaceholders(t *testing.T) {
+	for name, demand := range map[string]http.HandlerFunc{
+		"known words":  whole(400, "reasoning_content is missing"),
+		"as a failure": whole(500, "reasoning_content is missing"),
+		"other words":  whole(400, "no"),
+	} {
+		onBothAPIs(t, name, func(t *testing.T, g *gateway) {
+			require.NoError(t, g.ask(demanding))
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			hanging := func(string) http.HandlerFunc {
+				return func(http.ResponseWriter, *http.Request) { <-ctx.Done() }
+			}
+			g.checks = []provider{func(request string) http.HandlerFunc {
+				if placeholder.MatchString(request) {
+					return whole(504, "down")
+				}
+				g.checks = []provider{hanging}
+				return demand
+			}}
+			_, err := g.model(ctx, g.Request)
+			assert.ErrorIs(t, err, context.DeadlineExceeded)
+			assert.ErrorContains(t, err, "504")
+		})
+	}
 }
 
 func TestASessionContinuesAtOpenAIWithTheFallbacksReasoningLeftOut(t *testing.T) {

@@ -121,11 +121,25 @@ func TestASessionGoesOnWhereEachMessageNeedsReasoning(t *testing.T) {
 	s.step()
 	assert.Equal(t, "Hi", s.step().Text())
 	assert.NotContains(t, s.sent[1], "reasoning_content")
-	assert.Contains(t, s.sent[2], `"reasoning_content":""`)
+	assert.Contains(t, s.sent[2], `"reasoning_content":" "`)
 
 	s.step()
 	require.Len(t, s.sent, 4, "the form is remembered")
-	assert.Contains(t, s.sent[3], `"reasoning_content":""`)
+	assert.Contains(t, s.sent[3], `"reasoning_content":" "`)
+}
+
+func TestAPlaceholderReplacesEmptyReasoningButNoOther(t *testing.T) {
+	answer := func(reasoning string) http.HandlerFunc {
+		return events(deltaEvent(`"reasoning_content":"`+reasoning+`"`), pieceEvent(0, "a", "f", "{}"), stop)
+	}
+	refusal := whole(400, "reasoning_content is missing")
+	s := newScript(t, Config{API: Chat}, answer("Hm."), answer(""), refusal, events(saysHi, stop))
+	for range 3 {
+		s.step()
+	}
+	require.Len(t, s.sent, 4)
+	assert.Regexp(t, `"reasoning_content":"Hm\.".*"reasoning_content":""`, s.sent[2])
+	assert.Regexp(t, `"reasoning_content":"Hm\.".*"reasoning_content":" "`, s.sent[3])
 }
 
 func TestANestedErrorIsReadLikeAPlainOne(t *testing.T) {

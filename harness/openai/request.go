@@ -151,8 +151,10 @@ func (m *model) assistant(message session.Message, w workarounds) []object {
 	if text := message.Text(); text != "" || len(message.Calls) == 0 {
 		out["content"] = text
 	}
-	if w.has(emptyReasoning) { // restore replaces it if the server has sent some
-		out["reasoning_content"] = ""
+	lacksReasoning := n.Content == nil || *n.Content == ""
+	if w.has(emptyReasoning) && lacksReasoning {
+		// Kimi and DeepSeek are reported to refuse an empty text like a missing one.
+		n.Content = new(" ")
 	}
 	n.restore(out)
 	var calls []object

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/keywave-go/keywave/harness/session"
@@ -21,6 +23,7 @@ func (a *answer) addEvent(kind text, data []byte) error {
 	var e struct {
 		Delta          text
 		Item, Response json.RawMessage
+		OutputIndex    json.RawMessage `json:"output_index"` // an odd one must not spoil the event
 	}
 	if err := json.Unmarshal(data, &e); err != nil {
 		return fmt.Errorf("the server has sent an event that is not valid: %w", err)
@@ -34,7 +37,7 @@ func (a *answer) addEvent(kind text, data []byte) error {
 		}
 		a.say(string(e.Delta))
 	case "response.output_item.done":
-		a.items, a.size = append(a.items, e.Item), a.size+callSize+len(e.Item)
+		a.addItem(e.Item, e.OutputIndex)
 		if a.text.Len() > 0 && messageText(e.Item) != "" {
 			a.paragraph = true
 		}
@@ -42,6 +45,31 @@ func (a *answer) addEvent(kind text, data []byte) error {
 		return a.addResponse(e.Response)
 	}
 	return nil
+}
+
+// addItem adds an item that the stream has closed.
+func (a *answer) addItem(item, outputIndex json.RawMessage) {
+	a.items = append(a.items, item)
+	a.size += callSize + len(item)
+	index, err := strconv.Atoi(string(outputIndex))
+	if err != nil || index < 0 {
+		return
+	}
+	if a.itemAt == nil {
+		a.itemAt = map[int]json.RawMessage{}
+	}
+	a.itemAt[index] = item
+}
+
+// sortItems puts the items of the stream into the model's order, because a later call can close
+// first. Some gateways leave out or repeat indexes, and then the order of closing is all we know.
+func (a *answer) sortItems() {
+	if len(a.itemAt) != len(a.items) {
+		return
+	}
+	for i, index := range slices.Sorted(maps.Keys(a.itemAt)) {
+		a.items[i] = a.itemAt[index]
+	}
 }
 
 // addResponse adds a response that has ended.
@@ -66,8 +94,10 @@ func (a *answer) addResponse(data []byte) error {
 		return a.streamError(r.Error)
 	case r.Status == "failed":
 		return errorInAnswer([]byte("it gives no cause"))
-	case len(r.Output) > 0: // some servers do not repeat the items of their stream
+	case len(r.Output) > 0:
 		a.items = r.Output
+	default: // some servers do not repeat the items of their stream
+		a.sortItems()
 	}
 	if err := a.addItems(); err != nil {
 		return &serverError{status: http.StatusOK, body: []byte(err.Error())}

@@ -46,6 +46,8 @@ type answer struct {
 	items     []json.RawMessage // of a response
 	paragraph bool              // a message of the response has ended, so further text begins a paragraph
 
+	itemAt map[int]json.RawMessage // the streamed items, by their output_index
+
 	// What else a chat completion can have. See judgeCalls.
 	firstChoice    *int // its index
 	severalChoices bool

@@ -39,12 +39,14 @@ var refusals = []struct {
 }{
 	{alternateRoles, true, "with alternating roles", regexp.MustCompile(`(?i)role .user. after role .tool|roles must alternate`)},
 	{flatSchemas, true, "with simpler schemas", regexp.MustCompile(`anyOf.* at the top level`)},
-	{emptyReasoning, true, "with empty reasoning", regexp.MustCompile(
-		`(?i)reasoning_(content|text).{0,40}(passed back|is missing)|missing .?reasoning_content`)},
+	{emptyReasoning, true, "with empty reasoning", demandsReasoning},
 	{noEncryption, true, "without encrypted reasoning", regexp.MustCompile(`(?i)encrypted.content.*not supported`)},
 	{noStaleReasoning, false, "without earlier reasoning", staleReasoning},
 	{noReasoning, true, "without earlier reasoning", refusesReasoning},
 }
+
+var demandsReasoning = regexp.MustCompile(
+	`(?i)reasoning_(content|text).{0,40}(passed back|is missing)|missing .?reasoning_content`)
 
 var staleReasoning = regexp.MustCompile(`(?i)encrypted.content|'rs_|'reasoning' item|` +
 	`input\[\d+\]\.content.{0,3}array too long|` + // OpenAI, about another provider's plain reasoning
