@@ -35,6 +35,9 @@
 // If the arguments of a call do not say what its rule asks for, [Rules.Classify] returns an error,
 // and package tool runs the call alone. A guard claims what [Rules.Widest] returns instead.
 //
+// A patch claims the files in its headers, such as "*** Update File: a.go". It does not fit if it has
+// a header of an unknown kind, such as "*** Move File:", or if all its headers are indented.
+//
 // An id can be a text or a whole number, and 7 is the same id as "7". A number of 2^53 or more,
 // which has at least 16 digits, does not fit, because tools round it differently. Its call runs
 // alone, or with a guard claims all parts of the key, such as every task. As a text, an id of any

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -161,7 +160,10 @@ func (u Use) claims(access plan.Access, args any, paths Paths) ([]plan.Claim, er
 	case len(values) == 0:
 		return nil, fmt.Errorf("the argument %s is missing", argument)
 	case u.Patch != "":
-		values = patched(values)
+		values, err = patchedFiles(values)
+		if err != nil {
+			return nil, err
+		}
 	case u.URL != "", u.Key != "":
 		claims := make([]plan.Claim, len(values))
 		for i, value := range values {
@@ -186,7 +188,7 @@ func (u Use) claims(access plan.Access, args any, paths Paths) ([]plan.Claim, er
 	}
 	c, err := classify(values...)
 	if err == nil && c.Exclusive() {
-		err = errors.New("the patch names no file")
+		err = errors.New("a call with these paths must run alone")
 	}
 	return c.Claims, err
 }
@@ -230,15 +232,3 @@ func inOtherCase(members map[string]any, name string, known ...string) bool {
 	}
 	return false
 }
-
-// patched returns the files that patches name.
-func patched(patches []string) (files []string) {
-	for _, patch := range patches {
-		for _, m := range patchedFile.FindAllStringSubmatch(patch, -1) {
-			files = append(files, strings.TrimSpace(m[1]))
-		}
-	}
-	return files
-}
-
-var patchedFile = regexp.MustCompile(`(?m)^\*\*\* (?:Add File|Update File|Delete File|Move to): (.+)$`)

@@ -85,6 +85,32 @@ func TestRules(t *testing.T) {
 	assert.Equal(t, `there is no rule for the tool "edit"`, said(nil, "/w", "edit", `{}`))
 }
 
+func TestAPatchClaimsAllItsFilesOrDoesNotFit(t *testing.T) {
+	const (
+		first = "*** Begin Patch\n*** Update File: a\n@@\n"
+		onlyA = "write file/w/a/..."
+	)
+	r := parse(t, `{"patch": {"writes": [{"patch": "input"}]}}`)
+	for _, tt := range []struct {
+		input any
+		want  string
+	}{
+		{"*** Delete File: a\n \t*** Add File:  b\r\n", onlyA + ", write file/w/b/..."},
+		{"*** Environment ID: local\n*** Delete File: a", onlyA},
+		{first + " *** Note: b\n+*** Add File: b\n-*** Move File: b\n*** End of File", onlyA},
+		{first + "*** Move File: b -> c\n", `the patch has an unknown header, "*** Move File: b -> c"`},
+		{first + "***Update File: b\n", `the patch has an unknown header, "***Update File: b"`},
+		{first + "*** Add File\n", onlyA},
+		{"--- a/doc\n+++ b/doc\n@@ -1 +1 @@\n *** Update File: a\n", "the patch names no file"},
+		{[]string{first, "*** Add File: b"}, onlyA + ", write file/w/b/..."},
+		{[]string{first, "--- a/doc\n+++ b/doc\n"}, "the patch names no file"},
+	} {
+		arguments, err := json.Marshal(map[string]any{"input": tt.input})
+		require.NoError(t, err)
+		assert.Equal(t, tt.want, said(r, "/w", "patch", string(arguments)), tt.input)
+	}
+}
+
 // Two edits of one file conflict, also if one of them goes through a link.
 func TestLinksAreFollowed(t *testing.T) {
 	ostest.NeedSymlinks(t)
