@@ -74,6 +74,7 @@ type parser struct {
 	cause string // of a failure, in the words of the provider
 
 	withdrawn bool // by a refusal or a content filter, so that no call may run
+	completed bool // it is a response of OpenAI's Responses API with that status
 
 	// bare has the indexes of calls that look as they do in a stream before their arguments come.
 	bare []int
@@ -132,6 +133,7 @@ func (p *parser) provider(o object) (ended jsontext.Value, err error) {
 		if why := textAt(o["incomplete_details"], "reason"); failed.MatchString(why) {
 			p.cause = cmp.Or(p.cause, why)
 		}
+		p.completed = textAt(o["status"]) == "completed"
 		return o["status"], p.items(o["output"])
 	case present(o["message"]) && present(o["done"]): // Ollama
 		if string(o["done"]) != "true" {
@@ -370,8 +372,7 @@ func (p *parser) items(v jsontext.Value) error {
 		case kind == "function":
 			return p.function(o)
 		case kind == "function_call":
-			status, err := text(o["status"])
-			return errors.Join(err, p.add(o["call_id"], o["name"], o["arguments"], status != "" && !slices.Contains(complete, status)))
+			return p.functionCall(o)
 		case kind == "tool_use":
 			return p.add(o["id"], o["name"], o["input"], false)
 		case kind == "refusal", kind == "message" && hasRefusal(o["content"]):
@@ -386,6 +387,16 @@ func (p *parser) items(v jsontext.Value) error {
 		}
 		return nil
 	})
+}
+
+// functionCall reads a call of the Responses API.
+func (p *parser) functionCall(o object) error {
+	status, err := text(o["status"])
+	// The call of a program that OpenAI runs stays in progress until it has its result.
+	ofProgram := textAt(o["caller"], "type") == "program"
+	awaitsResult := ofProgram && p.completed && status == "in_progress"
+	isWhole := status == "" || slices.Contains(complete, status) || awaitsResult
+	return errors.Join(err, p.add(o["call_id"], o["name"], o["arguments"], !isWhole))
 }
 
 // hasRefusal reports whether the content of a message of the Responses API has a refusal.

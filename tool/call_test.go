@@ -115,6 +115,26 @@ func TestParseCallsCutOff(t *testing.T) {
 	}
 }
 
+func TestACallOfAHostedProgramIsWholeInACompletedResponse(t *testing.T) {
+	const format = `{"status":%q,"output":[` +
+		`{"type":"function_call","name":"a","arguments":"{}","status":%q,"caller":{"type":%q}},` +
+		`{"type":"function_call","name":"b","arguments":"{}"}]}`
+	for _, c := range []struct {
+		response, call, caller string
+		cutOff                 bool
+	}{
+		{"completed", "in_progress", "program", false},
+		{"completed", "in_progress", "direct", true},
+		{"completed", "incomplete", "program", true},
+		{"incomplete", "in_progress", "program", true},
+		{"", "in_progress", "program", true},
+	} {
+		calls, err := tool.ParseCalls(fmt.Appendf(nil, format, c.response, c.call, c.caller))
+		require.NoError(t, err)
+		assert.Equal(t, c.cutOff, calls[0].CutOff, c)
+	}
+}
+
 // A purge with an optional filter must not run unfiltered.
 func TestAStreamThatEndedBeforeTheArgumentsRunsNothing(t *testing.T) {
 	const (
