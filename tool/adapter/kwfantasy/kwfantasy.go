@@ -17,6 +17,7 @@
 package kwfantasy
 
 import (
+	"bytes"
 	"context"
 	"errors"
 
@@ -104,7 +105,10 @@ func (t tool) Run(ctx context.Context, c fantasy.ToolCall) (response fantasy.Too
 	check := func() error { return validate.Lenient(schemaOf(t.Info())).Check(c.Input) }
 	ctx = hint.With(ctx, hint.Facts{Validate: check})
 	err = r.order.Run(ctx, adapter.Call{ID: c.ID, Name: c.Name, Arguments: c.Input}, func(ctx context.Context) error {
-		if response, err = t.AgentTool.Run(ctx, c); err == nil && response.IsError {
+		response, err = t.AgentTool.Run(ctx, c)
+		// fantasy encodes the bytes after the claims have ended, when a later call can change them.
+		response.Data = bytes.Clone(response.Data)
+		if err == nil && response.IsError {
 			return adapter.ErrResult
 		}
 		return err

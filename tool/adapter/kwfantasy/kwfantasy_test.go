@@ -126,6 +126,40 @@ func TestAgentIsNotWrapped(t *testing.T) {
 	require.ErrorContains(t, err, "wrap the agent with kwfantasy.Agent")
 }
 
+// A recorder keeps the responses of a guarded tool, as fantasy does until it encodes them.
+type recorder struct {
+	fantasy.AgentTool
+	responses chan fantasy.ToolResponse
+}
+
+func (r recorder) Run(ctx context.Context, c fantasy.ToolCall) (fantasy.ToolResponse, error) {
+	response, err := r.AgentTool.Run(ctx, c)
+	r.responses <- response
+	return response, err
+}
+
+func TestALaterCallDoesNotChangeAnEarlierImage(t *testing.T) {
+	canvas := []byte{0}
+	draw := func(context.Context, struct{}, fantasy.ToolCall) (fantasy.ToolResponse, error) {
+		canvas[0]++
+		return fantasy.NewImageResponse(canvas, "image/bmp"), nil
+	}
+	guard, err := adapter.New(adapter.Config{})
+	require.NoError(t, err)
+	guarded := kwfantasy.Tools(guard, fantasy.NewAgentTool("draw", "Draws.", draw))[0]
+	r := recorder{guarded, make(chan fantasy.ToolResponse, 2)}
+	model := &script{calls: []adapter.Call{
+		{ID: "a", Name: "draw", Arguments: "{}"},
+		{ID: "b", Name: "draw", Arguments: "{}"},
+	}}
+	agent := kwfantasy.Agent(guard, fantasy.NewAgent(model, fantasy.WithTools(r)))
+	_, err = agent.Stream(t.Context(), fantasy.AgentStreamCall{Prompt: "go"})
+	require.NoError(t, err)
+	require.Len(t, r.responses, 2)
+	one, other := <-r.responses, <-r.responses
+	require.ElementsMatch(t, [][]byte{{1}, {2}}, [][]byte{one.Data, other.Data})
+}
+
 func TestDescribe(t *testing.T) {
 	scenario.Check(t, func(w *scenario.World) ([]adapter.Tool, error) { return kwfantasy.Describe(newTools(w)...) })
 }
