@@ -254,9 +254,13 @@ func (a *Agent) SetLimit(n int) {
 // Messages that no request has delivered wait for the next turn. A nil cause is [context.Canceled]. A turn begins with its first
 // request: before that, only the context of Ask cancels it.
 //
-// For a stop button, pass [ErrStopped]. Cancel then returns when the log has saved the stop. So it
-// would wait forever if you called it from a method of your [session.Store], or while you hold a
-// lock that the store needs. In those places, start it in a goroutine, and do not wait for that.
+// For a stop button, pass [ErrStopped]. If the turn has begun, Cancel then returns when the log has
+// saved the stop. An earlier stop is saved only when Ask returns, so wait for both before you tell
+// the person that the task has stopped. A crash before that can let the task resume.
+//
+// Cancel with ErrStopped would wait forever if you called it from a method of your [session.Store],
+// or while you hold a lock that the store needs. In those places, start it in a goroutine, and do
+// not wait for that.
 //
 // Cancel also ends a paused turn: its questions are closed, and its postponed calls do not run. If
 // that could not be saved, the next [session.Log.Sync] or Close returns the error.

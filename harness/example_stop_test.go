@@ -18,7 +18,7 @@ func newStopButton(request context.Context, agent *harness.Agent) (ctx context.C
 	ctx, cancel := context.WithCancelCause(context.WithoutCancel(request))
 	return ctx, func() {
 		cancel(harness.ErrStopped)       // reaches an Ask before its first request
-		agent.Cancel(harness.ErrStopped) // reaches a paused turn, and waits until the stop is saved
+		agent.Cancel(harness.ErrStopped) // reaches a paused turn
 	}
 }
 
@@ -66,6 +66,8 @@ func Example_stopButton() {
 	<-working
 	hangUp()
 	stop() // accept the next message only after this has returned, or it could be stopped too
+
+	// Confirm the stop only after Ask has returned too. Until then, a crash can lose an early one.
 	fmt.Println(<-ended)
 	fmt.Println("continue after a restart:", !staysStopped(history))
 

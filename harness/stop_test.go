@@ -251,6 +251,42 @@ func TestAStopOutlastsACrashRightAfterIt(t *testing.T) {
 	}
 }
 
+// A slowDisk needs 10 ms for each write.
+type slowDisk struct{ *records }
+
+func (d slowDisk) Append(records [][]byte) error {
+	time.Sleep(10 * time.Millisecond)
+	return d.records.Append(records)
+}
+
+func TestAStopAtAnyMomentIsSavedWhenCancelAndAskHaveReturned(t *testing.T) {
+	silent := func(ctx context.Context, _ harness.Request) (session.Message, error) {
+		<-ctx.Done()
+		return session.Message{}, ctx.Err()
+	}
+	for delay := time.Duration(0); delay < 50*time.Millisecond; delay += 5 * time.Millisecond {
+		synctest.Test(t, func(t *testing.T) {
+			h, afterCrash := newStopHost(t), newStopHost(t)
+			log := openLog(t, slowDisk{h.store})
+			defer log.Close()
+			agent, err := harness.New(t.Context(), log, harness.Config{Model: silent})
+			require.NoError(t, err)
+
+			ctx, stop := context.WithCancelCause(t.Context())
+			var asking sync.WaitGroup
+			asking.Go(func() { _, _ = agent.Ask(ctx, "A") })
+			time.Sleep(delay)
+			stop(harness.ErrStopped)
+			agent.Cancel(harness.ErrStopped)
+			asking.Wait()
+
+			afterCrash.store = h.saved()
+			require.NoError(t, afterCrash.ask("B"))
+			assert.Contains(t, []string{"B", "A NOTE | STOPPED | B"}, afterCrash.read, delay)
+		})
+	}
+}
+
 func TestAContinueThatHasWaitedDoesNotUndoAStop(t *testing.T) {
 	for name, c := range map[string]struct {
 		cause, want error
