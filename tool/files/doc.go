@@ -68,6 +68,9 @@
 // old and new differ only in their line endings, the edit converts those endings. A CR alone does
 // not end a line.
 //
+// The old text of an edit can begin in the middle of a line. So it may still match if it lacks one
+// of the tabs that indent that line, and the lines that the edit adds are then indented wrongly.
+//
 // In a file with a legacy encoding such as Latin-1, each byte that is not valid UTF-8 is shown as
 // U+FFFD, followed by the byte's two hexadecimal digits. An edit of such a file accepts ASCII and
 // this notation, and refuses other characters. It compares bytes, so in Shift JIS, GBK and Big5, an

@@ -63,6 +63,9 @@
 // variable in place of a program's name, or with functions, eval or background jobs. Builds and
 // tests run alone too, unless the host declares them with [Overlap].
 //
+// A sleep uses nothing, so the later reads of its message do not wait for it. To read after a
+// pause, the model must do both in one command, such as "sleep 5; cat server.log".
+//
 // The analysis also covers the commands that timeout, nice, env, xargs and find -exec run. If an
 // option comes after an operand, GNU programs take it as an option and BSD programs as an operand,
 // so the analysis allows for both.
