@@ -64,6 +64,17 @@ func enter(t *testing.T, p *exec.Place) context.Context {
 	return ctx
 }
 
+// reserve takes a place for an operation. It has a look-up, unless that would take no time.
+func (d *disk) reserve(g *exec.Gate, o operation, lookup time.Duration) *exec.Place {
+	if lookup == 0 {
+		return g.Reserve(o.Kind, func() plan.Call { return d.classify(o) })
+	}
+	return g.ReserveContext(o.Kind, func(ctx context.Context) (plan.Call, error) {
+		class := d.classify(o)
+		return class, sleep(ctx, lookup)
+	})
+}
+
 // The framework has a limit of its own, is late, skips calls, and interrupts and resumes them. If
 // it starts them out of order or loses one, some calls may fail, but none hangs or overtakes.
 func TestE17AFrameworkGetsTheSerialResults(t *testing.T) {
@@ -80,12 +91,13 @@ func TestE17AFrameworkGetsTheSerialResults(t *testing.T) {
 		}
 		fates := rapid.SliceOfN(rapid.SampledFrom(kinds), len(ops), len(ops)).Draw(t, "fates")
 		delays := rapid.SliceOfN(milliseconds, len(ops), len(ops)).Draw(t, "delays")
+		lookups := rapid.SliceOfN(milliseconds, len(ops), len(ops)).Draw(t, "look-ups")
 		rapid.SyncTest(t, func(t *rapid.T) {
 			var d disk
 			g := newGate(t, exec.In(exec.NewDomain()), exec.Limit(own), exec.Group(semaphore.NewWeighted(1), "read"))
 			places, results, errs := make([]*exec.Place, len(ops)), make([]*string, len(ops)), make([]error, len(ops))
 			for i, o := range ops {
-				places[i] = g.Reserve(o.Kind, func() plan.Call { return d.classify(o) })
+				places[i] = d.reserve(g, o, lookups[i])
 			}
 			call := func(i int) error {
 				time.Sleep(delays[i])
@@ -194,22 +206,28 @@ func TestE17ClaimsThatKeepChanging(t *testing.T) {
 	enter(t, reserve(g, plan.Call{}))
 }
 
-// Retries can change the order, but they neither fail nor overlap a conflicting call.
+// Retries can change the order, but they neither fail nor overlap a conflicting call. Some calls
+// have a slow look-up, whose answer can be out of date when it arrives.
 func TestE17AFrameworkRetries(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		ops, limit := operations.Draw(t, "calls"), rapid.IntRange(1, 8).Draw(t, "limit")
 		attempts := rapid.SliceOfN(rapid.IntRange(1, 3), len(ops), len(ops)).Draw(t, "attempts")
+		lookups := rapid.SliceOfN(milliseconds, len(ops), len(ops)).Draw(t, "look-ups")
 		rapid.SyncTest(t, func(t *rapid.T) {
 			var d disk
 			var running sync.Map
 			g, places := newGate(t), make([]*exec.Place, len(ops))
 			for i, o := range ops {
-				places[i] = g.Reserve(o.Kind, func() plan.Call { return d.classify(o) })
+				places[i] = d.reserve(g, o, lookups[i])
 			}
 			attempt := func(i int) {
-				_, err := places[i].Enter(context.Background())
-				assert.NoError(t, err)
+				body, err := places[i].Enter(context.Background())
+				if !assert.NoError(t, err) {
+					return
+				}
+				defer places[i].Skip() // it does nothing after Leave
 				defer places[i].Leave()
+				assert.NoError(t, exec.CheckClaims(body, d.classify(ops[i])))
 				running.Store(i, d.classify(ops[i]))
 				defer running.Delete(i)
 				for j, other := range running.Range {
