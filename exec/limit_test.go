@@ -127,32 +127,35 @@ func TestE13ACallThatGivesWayDoesNotStarve(t *testing.T) {
 	})
 }
 
-// The summary gives way to the sub-agent's edit, and then waits for the build.
+// In each round, the summary gives way to a sub-agent's edit, and then waits for a build. After the
+// fourth time it keeps its permit, so that it does not starve.
 func TestE13ACallThatHasGivenWayWaitsForClaimsWithoutItsPermit(t *testing.T) {
 	bothWays(t, func(t *testing.T, w way) {
-		opts := []exec.Option{exec.In(exec.NewDomain()), exec.Group(semaphore.NewWeighted(1), "model")}
-		edit := calling(w, work{class: plan.Writes("k"), body: takes(time.Second)})
-		agent := func(ctx context.Context) error {
-			time.Sleep(2 * time.Second)
-			return edit(ctx)
-		}
-		var sessions sync.WaitGroup
-		for after, call := range map[time.Duration]work{
-			0:                       {tool: "model", class: subAgent, body: agent},
-			time.Second:             {tool: "model", class: plan.Reads("k"), body: takes(time.Second)},
-			2500 * time.Millisecond: {class: plan.Writes("k"), body: takes(10 * time.Minute)},
-		} {
-			sessions.Go(func() {
-				time.Sleep(after)
-				assert.NoError(t, w.one(t.Context(), call, opts...))
-			})
-		}
-		time.Sleep(5 * time.Second)
-		start := time.Now()
+		edit := work{class: plan.Writes("k"), body: takes(time.Second)}
+		agent := work{tool: "model", class: subAgent, body: inTurn(takes(2*time.Second), calling(w, edit))}
+		summary := work{tool: "model", class: plan.Reads("k"), body: takes(time.Second)}
+		build := work{class: plan.Writes("k"), body: takes(3 * time.Second)}
 		unrelated := work{tool: "model", class: plan.Reads("other"), body: takes(0)}
-		assert.NoError(t, w.one(t.Context(), unrelated, opts...))
-		assert.Zero(t, time.Since(start))
-		sessions.Wait()
+		for rounds := 1; rounds <= 4; rounds++ {
+			opts := []exec.Option{exec.In(exec.NewDomain()), exec.Group(semaphore.NewWeighted(1), "model")}
+			var sessions sync.WaitGroup
+			runAfter := func(d time.Duration, call work) {
+				sessions.Go(func() {
+					time.Sleep(d)
+					assert.NoError(t, w.one(t.Context(), call, opts...))
+				})
+			}
+			runAfter(time.Second, summary)
+			for range rounds {
+				runAfter(0, agent)
+				runAfter(2500*time.Millisecond, build)
+				time.Sleep(5 * time.Second)
+			}
+			start := time.Now()
+			assert.NoError(t, w.one(t.Context(), unrelated, opts...))
+			assert.Equal(t, rounds == 4, time.Since(start) > 0, "after %d rounds", rounds)
+			sessions.Wait()
+		}
 	})
 }
 

@@ -72,6 +72,11 @@ func TestALateCallThatNobodyHasPassedRuns(t *testing.T) {
 		g.Reserve("unrelated", plan.Free)
 		_, err = late.Enter(t.Context())
 		assert.NoError(t, err)
+		late.Leave()
+
+		// It is not late any more, so a call that follows it does not prevent a retry.
+		runAt(t, t.Context(), g.Reserve("after", write), takes(0))
+		runAt(t, t.Context(), late, takes(0))
 	})
 }
 

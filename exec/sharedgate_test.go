@@ -142,6 +142,17 @@ func TestE17AnInnerCallWaitsForAnAbsentOneWhileAnotherRuns(t *testing.T) {
 	})
 }
 
+// Only a parent at the same gate stops counting as running, so it is the build that counts here.
+func TestE17AParentAtAnotherGateHidesNoRunningCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, body := newGate(t), enter(t, reserve(newGate(t), subAgent))
+		build, edit := reserve(g, plan.Writes("b")), reserve(g, plan.Writes("k"))
+		enter(t, build)
+		time.AfterFunc(time.Minute, edit.Skip)
+		runAt(t, body, reserve(g, plan.Reads("k")), takes(0))
+	})
+}
+
 // The third call waits for the parent. The inner one waits only for its look-up.
 func TestE17AnInnerCallPassesALookupThatWaitsForItsParent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -477,7 +488,7 @@ func TestE17AnAbsentCallKeepsItsPlaceWhileAParentWaits(t *testing.T) {
 
 func TestE17PatienceBeginsAfterTheLookupOfAnInnerCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := newGate(t)
+		g, start := newGate(t), time.Now()
 		body := enter(t, reserve(g, subAgent))
 		reserve(g, plan.Writes("k"))
 		read := reserve(g, plan.Reads("k"))
@@ -486,6 +497,7 @@ func TestE17PatienceBeginsAfterTheLookupOfAnInnerCall(t *testing.T) {
 		framework.Go(func() {
 			_, err := g.ReserveContext("slow", slow).Enter(body)
 			assert.ErrorIs(t, err, exec.ErrAbsent)
+			assert.Equal(t, 35*time.Second, time.Since(start))
 		})
 		ctx, cancel := context.WithTimeout(t.Context(), 34*time.Second) // just before the patience ends
 		defer cancel()

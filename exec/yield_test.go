@@ -17,7 +17,7 @@ import (
 
 // readFor reads the key "a" in a new gate, and returns how long it has waited.
 func readFor(t *testing.T, d time.Duration, opts ...exec.Option) time.Duration {
-	gate, err := exec.NewGate(append(opts, exec.Name(rand.Text()))...)
+	gate, err := exec.NewGate(append([]exec.Option{exec.Name(rand.Text())}, opts...)...)
 	assert.NoError(t, err)
 	place, start := gate.Reserve("read", func() plan.Call { return plan.Reads("a") }), time.Now()
 	_, err = place.Enter(t.Context())
@@ -83,26 +83,31 @@ func TestYieldingCallLetsOthersPass(t *testing.T) {
 }
 
 func TestYieldingCallDoesNotStarve(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		in := exec.In(exec.NewDomain())
-		var wg sync.WaitGroup
-		defer wg.Wait()
-		wg.Go(func() {
-			for range 120 { // these overlap for a minute
-				wg.Go(func() { readFor(t, time.Second, in) })
-				time.Sleep(time.Second / 2)
-			}
-		})
-		synctest.Wait()
+	for read, opts := range map[time.Duration][]exec.Option{
+		time.Second: nil,
+		time.Minute: {exec.Name("reader")}, // under one name, the reads look like a single slow call
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			in := exec.In(exec.NewDomain())
+			var wg sync.WaitGroup
+			defer wg.Wait()
+			wg.Go(func() {
+				for range 120 { // each overlaps the next
+					wg.Go(func() { readFor(t, read, append(opts, in)...) })
+					time.Sleep(read / 2)
+				}
+			})
+			synctest.Wait()
 
-		writer, _ := writersInOneGate(t, "a", in)
-		start := time.Now()
-		body, err := writer.EnterYielding(t.Context(), time.Hour)
-		require.NoError(t, err)
-		defer writer.Leave()
-		assert.NoError(t, body.Err())
-		assert.Less(t, time.Since(start), 40*time.Second)
-	})
+			writer, _ := writersInOneGate(t, "a", in)
+			start := time.Now()
+			body, err := writer.EnterYielding(t.Context(), time.Hour)
+			require.NoError(t, err)
+			defer writer.Leave()
+			assert.NoError(t, body.Err())
+			assert.Less(t, time.Since(start), 40*read)
+		})
+	}
 }
 
 // Each call in the way is quick, so the yielding one queues. But the queue is too long at first.
