@@ -354,6 +354,50 @@ func TestDoubtfulLookupsAreRepeatedTogether(t *testing.T) {
 	})
 }
 
+// The sub-agent casts doubt on both look-ups, but the second call has started by then.
+func TestE20ARunningCallIsNotLookedUpAgain(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		var waiting, running shop
+		waiting.owners.Store("1", "A")
+		running.owners.Store("2", "B")
+		require.NoError(t, errors.Join(w(t.Context(), []work{
+			{class: subAgent, body: takes(2 * time.Second)},
+			{class: plan.Reads("A"), body: takes(time.Minute)},
+			waiting.cancel("1", takes(0)),
+			running.cancel("2", takes(time.Hour)),
+		})...))
+		assert.EqualValues(t, 1, running.queries.Load())
+	})
+}
+
+// A lastLookup is a job whose look-up takes a minute when it is repeated.
+type lastLookup struct{ *job }
+
+func (lastLookup) Lookup(outdated bool) func(context.Context) {
+	if !outdated {
+		return nil
+	}
+	return func(context.Context) { time.Sleep(time.Minute) }
+}
+
+func TestAResultDuringTheLastLookupCanStillRefuseACall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j, decision := newJournal(), exec.Proceed
+		jobs := j.jobs(plan.Free(), plan.Free())
+		jobs[0].takes = time.Second
+		jobs[0].commit = func(context.Context) error {
+			decision = exec.Refuse
+			return nil
+		}
+		jobs[1].prepare = func(context.Context) (exec.Decision, error) { return decision, nil }
+		l := submit(t, t.Context(), jobs[:1], exec.In(exec.NewDomain()))
+		_, err := l.Submit(lastLookup{jobs[1]})
+		require.NoError(t, err)
+		require.NoError(t, wait(l))
+		assert.ErrorIs(t, j.outcome(1), exec.ErrRefused)
+	})
+}
+
 // The look-up of the last call is repeated early, together with that of the edit. It then has new
 // claims, which the edit writes.
 func TestE20AnEarlyLookupWithNewClaimsIsRepeated(t *testing.T) {

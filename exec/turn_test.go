@@ -42,6 +42,17 @@ func TestE20ASkippedCallCostsNoOtherItsTurn(t *testing.T) {
 	})
 }
 
+func TestE20ASkippedWriteOutdatesNoLookup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s shop
+		s.owners.Store("order", "customer")
+		g := newGate(t)
+		time.AfterFunc(2*time.Second, reserve(g, plan.Writes("order")).Skip)
+		enter(t, g.ReserveContext("cancel", s.cancel("order", nil).lookup))
+		assert.EqualValues(t, 1, s.queries.Load())
+	})
+}
+
 func TestE20ARetryRepeatsItsLookup(t *testing.T) {
 	var key string
 	p := newGate(t).ReserveContext("", func(context.Context) (plan.Call, error) { return plan.Writes(key), nil })
