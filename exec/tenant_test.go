@@ -84,13 +84,23 @@ func TestE18InnerCallsStayInTheirTenant(t *testing.T) {
 func TestWaitsShowTheKeysAsDeclared(t *testing.T) {
 	bothWays(t, func(t *testing.T, w way) {
 		ctx, domain := as(t.Context(), "a"), exec.In(exec.NewDomain())
-		for want, class := range map[string]plan.Call{"(write k)": plan.Writes("k"), "(exclusive)": {}} {
-			go w.one(ctx, work{class: class, body: takes(time.Second)}, domain, byTenant)
+		for _, c := range []struct {
+			running, waiting plan.Call
+			reason           string
+			mine             plan.Claim
+		}{
+			{plan.Writes("k"), plan.Reads("k"), "(write k)", plan.Claim{Key: "k", Access: plan.Read}},
+			{plan.Call{}, plan.Reads("k"), "(exclusive)", plan.Claim{}},
+			{plan.Writes("k"), plan.Call{}, "(exclusive)", plan.Claim{}},
+		} {
+			go w.one(ctx, work{class: c.running, body: takes(time.Second)}, domain, byTenant)
 			synctest.Wait()
-			var waits []string
-			observe := exec.Observe(func(e exec.Event) { waits = append(waits, e.Wait.String()) })
-			require.NoError(t, w.one(ctx, work{class: plan.Reads("k"), body: takes(0)}, domain, byTenant, observe))
-			assert.Contains(t, waits, "call 1 of another lane "+want)
+			var line exec.Timeline
+			require.NoError(t, w.one(ctx, work{class: c.waiting, body: takes(0)}, domain, byTenant, exec.Observe(line.Add)))
+			waits := line.Spans()[0].Waits
+			require.Len(t, waits, 1)
+			assert.Equal(t, "call 1 of another lane "+c.reason, waits[0].String())
+			assert.Equal(t, c.mine, waits[0].Block.Mine)
 		}
 	})
 }

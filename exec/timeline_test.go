@@ -2,6 +2,7 @@ package exec_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -82,5 +83,18 @@ func TestE14TimelineAtTheLimit(t *testing.T) {
 			{"1s for call 1 (exclusive)", "1s for a permit"},
 			{"2s for call 3 (write a)", "4s for a permit"},
 		}, waits(timeline.Spans()))
+	})
+}
+
+func TestE14ACallWaitsForAnExclusiveOneAndThenForItsGroup(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		var timeline exec.Timeline
+		searches := semaphore.NewWeighted(1)
+		require.True(t, searches.TryAcquire(1))
+		time.AfterFunc(time.Minute, func() { searches.Release(1) })
+		message := []work{{body: takes(time.Second)}, {tool: "search", class: plan.Free(), body: takes(0)}}
+		errs := w(t.Context(), message, exec.Group(searches, "search"), exec.Observe(timeline.Add))
+		require.NoError(t, errors.Join(errs...))
+		assert.Equal(t, [][]string{nil, {"1s for call 1 (exclusive)", "59s for a permit"}}, waits(timeline.Spans()))
 	})
 }
