@@ -209,6 +209,23 @@ func TestE6CallAfterAnAbandonedBodyIsNotRun(t *testing.T) {
 	})
 }
 
+func TestE8AnAbandonedBodyCancelsNoRunningOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := newJournal()
+		jobs := j.jobs(plan.Free(), plan.Free())
+		jobs[0].run = func(context.Context) exec.Outcome {
+			time.Sleep(time.Minute)
+			return exec.Outcome{}
+		}
+		jobs[1].takes = time.Hour
+		l := submit(t, t.Context(), jobs, exec.GracePeriod(time.Second))
+		synctest.Wait()
+		l.CancelCall(0, errTest)
+		assert.IsType(t, new(exec.AbandonedError), wait(l))
+		assert.NoError(t, j.outcome(1))
+	})
+}
+
 // After the commit, an open lane keeps neither the job nor its result.
 func TestLaneKeepsNoResults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -137,6 +137,16 @@ func TestRunReturnsTheFirstError(t *testing.T) {
 	})
 }
 
+func TestRunReturnsAPanicThatFollowsACancel(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	err := run(ctx, times(1, plan.Free()), func(context.Context, int) error {
+		cancel()
+		panic(errTest)
+	})
+	assert.IsType(t, new(exec.PanicError), err)
+}
+
 func TestE10NoGoroutineIsLeft(t *testing.T) {
 	before := goleak.IgnoreCurrent()
 	for _, result := range []error{nil, errTest} {

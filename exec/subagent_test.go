@@ -394,5 +394,11 @@ func TestAnotherDomainBelowClaimsIsRefusedAtAnyDepth(t *testing.T) {
 		}}
 		err := w.one(t.Context(), work{class: subAgent, body: calling(w, edit)}, exec.In(exec.NewDomain()))
 		assert.ErrorIs(t, err, exec.ErrOption)
+
+		edit.body = func(ctx context.Context) error {
+			return w.one(ctx, work{class: plan.Free(), body: takes(0)}, exec.In(opaque{exec.NewDomain()}))
+		}
+		err = w.one(t.Context(), edit, exec.In(exec.NewDomain()))
+		assert.ErrorIs(t, err, exec.ErrOption, "even a gate accepts only a domain from NewDomain")
 	})
 }
