@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 
@@ -60,7 +61,9 @@ func receiveOpenAI(ctx context.Context, client openai.Client, request responses.
 		case "response.completed", "response.incomplete":
 			// The streamed calls are not run instead, because a gateway may have run them itself.
 			if hasCalls && !slices.ContainsFunc(event.Response.Output, isMoreThanReasoning) {
-				return nil, errors.New("the server's last event lacks the calls that it has streamed, so they were not run here")
+				reason := cmp.Or(event.Response.IncompleteDetails.Reason, event.Type)
+				return nil, fmt.Errorf("the server's last event (%s) lacks the calls that it has streamed, "+
+					"so they were not run here", reason)
 			}
 			return &event.Response, nil
 		case "response.failed":

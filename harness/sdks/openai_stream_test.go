@@ -20,6 +20,7 @@ func TestCallsThatTheLastEventLacksAreAnError(t *testing.T) {
 		{"done", call, "completed", `[{"type":"reasoning"}]`, "were not run"},
 		{"added", call, "completed", `null`, "were not run"},
 		{"done", call, "incomplete", `[]`, "were not run"},
+		{"added", call, "incomplete", `[],"incomplete_details":{"reason":"content_filter"}`, "content_filter"},
 		{"done", call, "failed", `[],"error":{"message":"overloaded"}`, "overloaded"},
 		{"done", call, "completed", `[` + message + `]`, "Done.<nil>"},
 		{"done", message, "completed", `[]`, "<nil>"},

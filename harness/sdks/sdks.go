@@ -26,6 +26,8 @@
 // They leave the following to you:
 //
 //   - An answer that was cut off, and some refusals, come without an error: see the next section.
+//   - The loops for OpenAI's Responses API return the SDK's OutputText, which includes the model's
+//     remarks before its answer: the messages with the Phase "commentary".
 //   - Nothing limits the number of requests, or shortens a conversation that has grown too long.
 //   - The loops for Anthropic and for OpenAI's Responses API keep empty or repeated call IDs. Those
 //     providers send none, but a server that imitates them might.
