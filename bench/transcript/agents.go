@@ -123,8 +123,8 @@ func (r *reader) codex(e *record) {
 		CallID                   string `json:"call_id"`
 		CWD                      string
 		Arguments, Input, Action json.RawMessage
-		Duration                 struct{ Secs, Nanos int64 }
-		Item                     struct{ ID string }
+		Duration                 codexDuration
+		Item                     codexItem
 		Started                  millis `json:"started_at_ms"`
 		Completed                millis `json:"completed_at_ms"`
 	}
@@ -144,24 +144,22 @@ func (r *reader) codex(e *record) {
 		if strings.HasPrefix(p.Namespace, "mcp__") {
 			p.Name = strings.TrimSuffix(p.Namespace, "__") + "__" + p.Name
 		}
-		c := r.call(r.nextRound(), p.CallID, first(p.Name, "local_shell"), arguments)
+		message := r.nextRound()
+		c := r.call(message, p.CallID, first(p.Name, "local_shell"), arguments)
 		var program string
 		if p.Name == "exec" && json.Unmarshal(p.Input, &program) == nil {
+			r.programs = r.messages[message]
 			for _, made := range programCall.FindAllStringSubmatch(program, -1) {
 				c.Made = append(c.Made, made[1])
 			}
 		}
 	case "item_completed":
-		if c := r.calls[p.Item.ID]; c != nil && p.Started > 0 && p.Completed >= p.Started {
-			r.found, c.Started = true, p.Started.time()
-			// A command can go on after the model has got its result.
-			if end := p.Completed.time(); c.Ended.IsZero() || end.Before(c.Ended) {
-				c.Ended = end
-			}
+		if p.Started > 0 && p.Completed >= p.Started {
+			r.completed(p.Item, p.Started.time(), p.Completed.time())
 		}
 	case "exec_command_end", "mcp_tool_call_end":
 		// Shorter ones are the time to start a command that goes on.
-		if d := time.Duration(p.Duration.Secs*1e9 + p.Duration.Nanos); d >= time.Millisecond {
+		if d := p.Duration.value(); d >= time.Millisecond {
 			r.result(p.CallID).Started = r.now.Add(-d)
 		}
 	default:

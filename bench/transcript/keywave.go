@@ -81,9 +81,13 @@ func viewOfRecords(file string) (*session.View, error) {
 
 func messagesOf(v *session.View, file string) *Log {
 	log := new(Log)
+	step := 0
 	for _, t := range v.Turns {
 		for _, s := range t.Steps {
-			m := &Message{Agent: "keywave", File: file, Dir: "/"} // paths are relative to the root of the tools
+			if s.Message != nil { // a request that has failed gets no number
+				step++
+			}
+			m := &Message{Agent: "keywave", File: file, Step: step, Dir: "/"} // paths are relative to the root of the tools
 			for _, c := range s.Calls {
 				if c.Started.IsZero() {
 					continue // it never ran

@@ -40,6 +40,7 @@ type saved struct {
 
 var (
 	finishReason = regexp.MustCompile(`"finish_?[rR]eason"\s*:\s*"`)
+	callItem     = regexp.MustCompile(`"type"\s*:\s*"\w+_call"`)
 
 	errStream = errors.New("it has pieces of messages, as a stream sends them: save whole responses")
 	errOwed   = errors.New("it has function_call items without their outputs, so it does not show " +
@@ -222,7 +223,7 @@ func (s *saved) parse(response []byte, line int) *Message {
 		return nil
 	}
 	calls, err := tool.ParseCalls(response)
-	if err != nil && callLike.Match(response) { // a response that has failed without calls is no loss
+	if err != nil && mayHaveCalls(response) { // a response that has failed without calls is no loss
 		s.skip(err)
 	}
 	if len(calls) == 0 {
@@ -235,6 +236,11 @@ func (s *saved) parse(response []byte, line int) *Message {
 		m.Calls = append(m.Calls, &Call{Call: call})
 	}
 	return m
+}
+
+// mayHaveCalls also knows the calls that are not those of functions, such as a custom_tool_call.
+func mayHaveCalls(response []byte) bool {
+	return callLike.Match(response) || callItem.Match(response)
 }
 
 // oneSpelling returns the same text for all copies of some arguments, which SDKs encode again.

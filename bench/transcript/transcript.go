@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -33,6 +34,15 @@ type Message struct {
 	Dir   string // the working directory; empty if the log does not say
 	Calls []*Call
 
+	// Step is the number that the command keywave log shows for the message. It is 0 in the logs of
+	// other agents.
+	Step int
+
+	// InPrograms are the MCP calls that the message's programs have made, if it is one of Codex. The
+	// log does not say which program made a call, or in which order. So a call belongs to the last
+	// message with a program that came before the call's end.
+	InPrograms []*Call
+
 	// NoClock says that the log has no times. Those of the calls then only tell their order.
 	NoClock bool
 }
@@ -43,6 +53,11 @@ type Call struct {
 	Arrived time.Time // the agent had the call, and a person had allowed it if one was asked
 	Started time.Time // its body began
 	Ended   time.Time // its result was there
+
+	// Codex logs the start of an MCP call before it asks for an approval. Waited is the time from
+	// Started until the call went to its server, and Refused says that it never did.
+	Waited  time.Duration
+	Refused bool
 
 	// Made are the tools that the call has called itself, if it is a program of Codex.
 	Made []string
@@ -78,7 +93,7 @@ func Read(file string) (*Log, error) {
 		if err != nil || len(log.Messages) > 0 || s.found && s.unread > 0 {
 			return log, err
 		}
-		if hasForeignCalls {
+		if hasForeignCalls && !describesSubAgent(file) {
 			r.log.Unread = max(r.log.Unread, 1)
 		}
 	}
@@ -90,6 +105,13 @@ func Read(file string) (*Log, error) {
 		return nil, fmt.Errorf("%s: %w, and no provider's message in it has calls", file, ErrUnknown)
 	}
 	return &r.log, nil
+}
+
+// describesSubAgent reports whether a file is the one in which Claude Code notes the type of a
+// sub-agent, and the ID of the call that started it. The calls are in the logs beside it.
+func describesSubAgent(file string) bool {
+	name := filepath.Base(file)
+	return strings.HasPrefix(name, "agent-") && strings.HasSuffix(name, ".meta.json")
 }
 
 // ErrUnknown is wrapped by the error for a file that is not the log of an agent that this package knows.
@@ -106,6 +128,7 @@ type reader struct {
 	isKeywave bool                // package session must read the file
 	hasUUIDs  bool                // of Claude Code and its kin
 	records   int                 // how many have been read
+	programs  *Message            // the last one with a program of Codex
 
 	// These belong to the record that is read.
 	agent string
@@ -149,8 +172,9 @@ func (e *record) hasAgentsMessage() bool {
 }
 
 // callLike finds what looks like a call, whoever has written the log: {"type": "tool-use"}, {"tool_calls": …}.
+// A number under such a name is only a count or a score.
 var callLike = regexp.MustCompile(`"type"\s*:\s*"(tool|function)[-_/]?([uU]se|[cC]alls?)"|` +
-	`"(tool|function)[-_]?([uU]se|[cC]alls?|Request)"\s*:`)
+	`"(tool|function)[-_]?([uU]se|[cC]alls?|Request)"\s*:\s*[^\s\d-]`)
 
 // foreignCall also finds the calls of frameworks and traces, whose JSON can be within a string. It is
 // only for files from which nothing was read: in an agent's log, results and prompts would match too.
@@ -158,7 +182,7 @@ var foreignCall = regexp.MustCompile(strings.NewReplacer(
 	"CALL", `(tool|function)[-_/]?(use|call|request|invocation)s?`,
 	"QUOTE", `\\*"`,
 ).Replace(`(?i)"CALL(_?ids?)?QUOTE\s*:\s*(\[\s*)?(\{|QUOTE\w)|` + // a member that is not empty
-	`(type|kind)QUOTE\s*:\s*QUOTECALL|` +
+	`(type|kind)QUOTE\s*:\s*QUOTE(custom_)?CALL|` +
 	`\.tool_calls\.\d|[".]tool\.name"|"run_type"\s*:\s*"tool"`)) // the attributes of spans
 
 // read reads a record. It ignores members of a type that it does not expect.
