@@ -8,8 +8,8 @@
 // table.
 //
 // Use [Replay] for recorded sessions, which package bench/transcript reads. It reports where
-// conflicting calls have overlapped, and how long the same calls would have taken with the pool and
-// with [plan.NewKeyed]. The command keywave replay prints that report:
+// the logs show that conflicting calls have overlapped, and how long the same calls would have taken
+// with the pool and with keywave. The command keywave replay prints that report:
 //
 //	keywave replay --html page.html ~/.codex/sessions
 //

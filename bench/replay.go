@@ -27,15 +27,19 @@ type Report struct {
 	Copies   int `json:"copies"`   // of messages, in the logs of sessions that were resumed
 
 	Programs     int `json:"programs"`     // calls that are programs of Codex
-	ProgramCalls int `json:"programCalls"` // calls in these programs
+	ProgramCalls int `json:"programCalls"` // calls in these programs, as far as their text and the log show
 
-	// Overlaps are messages with calls that used one resource at the same time, although one of them wrote it.
+	// Overlaps are messages with calls that used one resource at the same time, although one of them
+	// wrote it. In keywave's own logs, they include messages in which such calls ran in reversed order.
+	//
+	// They also include messages whose programs have made such calls to an MCP server. Nothing else
+	// is checked within programs, so the other counts take each program for one call.
 	Overlaps []Finding `json:"overlaps"`
 	Unclear  int       `json:"unclear"` // messages in which a command or an unknown tool ran beside other calls
 	NoStart  int       `json:"noStart"` // messages with several calls whose log does not say when they started
 
-	// Unchecked counts the messages in keywave's own logs whose calls ran together, and which the
-	// rules cannot judge: see [ReplayWith]. They do not count as Judged.
+	// Unchecked counts the messages in keywave's own logs whose calls ran together or in reversed
+	// order, and which the rules cannot judge: see [ReplayWith]. They do not count as Judged.
 	Unchecked int `json:"unchecked,omitempty"`
 
 	Waits Waits `json:"waits"`
@@ -53,7 +57,8 @@ type Report struct {
 	// is two calls from the first place, with their arguments as the detail.
 	Conflicts []Finding `json:"conflicts,omitempty"`
 
-	// NoRule has the sorted names of the tools that count as running alone because they have no rule.
+	// NoRule has the sorted names of the tools that have no rule. Their calls count as running alone,
+	// and are not checked within programs.
 	NoRule []string `json:"noRule,omitempty"`
 
 	// Faster are messages whose results keyed would have had clearly earlier.
@@ -64,14 +69,27 @@ type Report struct {
 
 	untimedLacksRules bool // a provider's message has a call that no rule fits
 
-	claimsDisagree bool     // one of the Overlaps is in a log of keywave
-	uncheckedTools []string // the first ones that have made a message count as Unchecked
+	claimsDisagree bool // one of the Overlaps is in a log of keywave
+	reversed       int  // how many messages of the Overlaps are there for a reversed order
+	inPrograms     int  // how many are there for the calls of their programs
+
+	// These lists have the first tools, for the summary.
+	uncheckedTools    []string // have made a message count as Unchecked
+	uncheckedMCPTools []string // were called by programs, and no rule fits them
+	guessedTools      []string // need a rule before the simulated times can be trusted
+
+	arrivedApart   bool // the calls of a message in Waits did not arrive at once
+	countsApproval bool // the time of a call in Waits includes a wait for an approval
 
 	untimed Waits  // of a provider's messages
 	unknown []Call // a call of each of the first tools that count in Waits without a fitting rule
 }
 
 // Waits are the times from the arrival of the last call of a message to its last result.
+//
+// The logs of keywave do not say whether a call reads or writes. If a call overlapped another there
+// and no rule says what it uses, it counts as a read. Rolling and Keyed are then guesses, which can
+// be too low or too high, and [Report.Summary] leaves them out.
 type Waits struct {
 	Single   time.Duration `json:"single"`   // messages with one call
 	Messages int           `json:"messages"` // those with several calls whose log has all times; the rest is about them
@@ -79,9 +97,12 @@ type Waits struct {
 	Rolling  time.Duration `json:"rolling"`
 	Keyed    time.Duration `json:"keyed"`
 
-	// These are set only with [Report.EquallyLong].
-	Serial time.Duration `json:"serial,omitempty"` // one by one
-	Waves  time.Duration `json:"waves,omitempty"`
+	// Serial is the time of running the calls one by one. It is set only with [Report.EquallyLong].
+	Serial time.Duration `json:"serial,omitempty"`
+
+	// Waves is the time of the default scheduler, which plans a whole message. So it is set only if
+	// the calls of each message arrived at once, and not if the other times are guesses.
+	Waves time.Duration `json:"waves,omitempty"`
 }
 
 // A Finding is messages in which the same has happened to calls of the same tools.
@@ -90,7 +111,18 @@ type Finding struct {
 	Places  []string      `json:"places"`          // the file and the line of each message
 	More    int           `json:"more,omitempty"`  // messages that [ReplaySeq] has left out of Places
 	Saved   time.Duration `json:"saved,omitempty"` // in all of them, by keyed
-	Example []Call        `json:"example"`         // the calls of one of them
+	Example []Call        `json:"example"`         // the calls of one of them, or two that its programs made
+
+	exampleAt string // see ExamplePlace
+}
+
+// ExamplePlace says where a person finds the example: the file and the line, or in keywave's own
+// logs the file and the step.
+func (f Finding) ExamplePlace() string {
+	if f.exampleAt == "" && len(f.Places) > 0 { // the finding was read from JSON
+		return f.Places[0]
+	}
+	return f.exampleAt
 }
 
 // Count returns the number of messages.
@@ -110,13 +142,17 @@ type Call struct {
 	class plan.Call
 	takes time.Duration
 	unfit error // why no rule classifies the call; nil if one does
+
+	isGuessed   bool // it counts as a read only because keywave ran it beside another call
+	isInProgram bool // a program has made it, so it has no place in an order and is not simulated
 }
 
 // clearly is how much earlier results must come to be worth a look.
 const clearly = 100 * time.Millisecond
 
-// Replay looks for calls that conflict and ran at the same time, and simulates how the rolling pool and [plan.NewKeyed] would
-// have run all calls, at most limit of a message at once. Each call arrives when it did, and takes as long as it did.
+// Replay looks for calls that conflict and ran at the same time. It also simulates how the rolling
+// pool, [plan.NewKeyed] and [plan.NewWaves] would have run all calls, at most limit of a message at
+// once. Each call arrives when it did, and takes as long as it did.
 func Replay(messages []*transcript.Message, limit int) *Report {
 	return ReplaySeq(slices.Values(messages), limit, 0)
 }
@@ -143,7 +179,8 @@ func ReplaySeq(messages iter.Seq[*transcript.Message], limit, keep int) *Report 
 //
 // In keywave's own logs, only the given rules can show that two calls conflict. Both tools need a
 // rule that says what they use, and neither "*" nor the last two forms above count. A conflict
-// between two servers counts only if the rules name those servers.
+// between two servers counts only if the rules name those servers. Only in these logs is the order
+// of conflicting calls checked too, because other agents' times are not exact enough for that.
 //
 // If a log does not say when calls started, the calls that only read are taken to have started
 // together. So the gain comes out too low if the agent ran those one by one.
@@ -159,10 +196,14 @@ func ReplayWith(messages iter.Seq[*transcript.Message], limit, keep int, declare
 		} else {
 			calls, v := tools.calls(m)
 			r.add(m, calls, v, limit, keep)
+			r.addPrograms(m, tools, v, keep)
 		}
 		if seen[id] = true; len(seen) == remembered {
 			seen, older = map[uint64]bool{}, seen
 		}
+	}
+	if r.arrivedApart || len(r.guessedTools) > 0 {
+		r.Waits.Waves = 0
 	}
 	if r.Waits.Messages == 0 && r.untimed.Messages > 0 {
 		r.Waits, r.EquallyLong = r.untimed, true
@@ -188,12 +229,6 @@ func identity(m *transcript.Message) string {
 
 func (r *Report) add(m *transcript.Message, calls []Call, v verdict, limit, keep int) {
 	r.Messages++
-	for _, c := range m.Calls {
-		if len(c.Made) > 0 {
-			r.Programs++
-			r.ProgramCalls += len(c.Made)
-		}
-	}
 	recorded := measure(m, calls)
 	if m.Agent == ofProvider {
 		r.addUntimed(calls, limit)
@@ -208,35 +243,33 @@ func (r *Report) add(m *transcript.Message, calls []Call, v verdict, limit, keep
 	r.Several++
 	r.noteWithoutRule(calls, keep)
 	if recorded != nil {
-		rolling, keyed := simulate(plan.NewRolling(), calls, limit), simulate(plan.NewKeyed(), calls, limit)
-		for i := range calls {
-			calls[i].Recorded, calls[i].Rolling, calls[i].Keyed = recorded[i], rolling[i], keyed[i]
-		}
-		r.noteUnknown(calls)
-		r.Waits.Messages++
-		r.Waits.Recorded += wait(calls, recorded)
-		r.Waits.Rolling += wait(calls, rolling)
-		r.Waits.Keyed += wait(calls, keyed)
-		if saved := wait(calls, recorded) - wait(calls, keyed); saved >= clearly {
-			r.Faster = found(r.Faster, strings.Join(names(calls), ", "), m, calls, saved, keep)
-		}
+		r.addTimed(m, calls, recorded, limit, keep)
 	}
-	switch {
-	case v.overlap != "":
-		r.Judged++
-		r.Overlaps = found(r.Overlaps, v.overlap, m, calls, 0, keep)
-		r.claimsDisagree = r.claimsDisagree || m.Agent == ofKeywave
-	case v.lacksTimes:
-		r.NoStart++
-	case len(v.unchecked) > 0:
-		r.Unchecked++
-		for _, tool := range v.unchecked {
-			r.uncheckedTools = withName(r.uncheckedTools, tool)
-		}
-	case v.isUnclear:
-		r.Unclear++
-	default:
-		r.Judged++
+	r.addVerdict(m, calls, v, keep)
+}
+
+// addTimed compares the recorded times of a message's calls with those of the schedulers.
+func (r *Report) addTimed(m *transcript.Message, calls []Call, recorded []Span, limit, keep int) {
+	rolling, keyed := simulate(plan.NewRolling(), calls, limit), simulate(plan.NewKeyed(), calls, limit)
+	waves := simulate(plan.NewWaves(), calls, limit)
+	for i, c := range m.Calls {
+		calls[i].Recorded, calls[i].Rolling, calls[i].Keyed = recorded[i], rolling[i], keyed[i]
+		r.arrivedApart = r.arrivedApart || calls[i].Arrived > 0
+		r.countsApproval = r.countsApproval || c.Waited >= clearly
+	}
+	r.noteUnknown(calls)
+	r.Waits.Messages++
+	r.Waits.Recorded += wait(calls, recorded)
+	r.Waits.Rolling += wait(calls, rolling)
+	r.Waits.Keyed += wait(calls, keyed)
+	r.Waits.Waves += wait(calls, waves)
+	if hasGuess(calls) {
+		r.noteGuessed(calls)
+		return
+	}
+	saved := wait(calls, recorded) - wait(calls, keyed)
+	if saved >= clearly {
+		r.Faster = found(r.Faster, strings.Join(names(calls), ", "), m, calls, saved, keep)
 	}
 }
 
@@ -277,7 +310,7 @@ func found(all []Finding, text string, m *transcript.Message, calls []Call, save
 		i, text = keep, "other tools"
 	}
 	if i == len(all) {
-		all = append(all, Finding{Text: text, Example: calls})
+		all = append(all, Finding{Text: text})
 	}
 	f := &all[i]
 	place := m.File
@@ -290,8 +323,11 @@ func found(all []Finding, text string, m *transcript.Message, calls []Call, save
 		f.Places = append(f.Places, place)
 	}
 	f.Saved += saved
-	if conflicts(calls) > conflicts(f.Example) {
-		f.Example = calls
+	if f.Example == nil || conflicts(calls) > conflicts(f.Example) {
+		f.Example, f.exampleAt = calls, place
+		if m.Step > 0 {
+			f.exampleAt += fmt.Sprint(", step ", m.Step)
+		}
 	}
 	return all
 }
@@ -318,14 +354,6 @@ func wait(calls []Call, spans []Span) (d time.Duration) {
 		d = max(d, s.End-calls[len(calls)-1].Arrived)
 	}
 	return d
-}
-
-// shared returns the claims with which two calls conflict. What an exclusive call uses is not known.
-func shared(a, b plan.Call) (ofA, ofB plan.Claim, conflict bool) {
-	if a.Exclusive() || b.Exclusive() {
-		return plan.Claim{}, plan.Claim{}, false
-	}
-	return plan.Overlap(a, b)
 }
 
 // detail returns the argument that tells most about a call.
@@ -370,7 +398,9 @@ func measure(m *transcript.Message, calls []Call) []Span {
 			}
 		}
 		spans[i] = Span{started.Sub(first), max(started.Sub(first), c.Ended.Sub(first))}
+		// No scheduler makes a person answer sooner, so the simulated call includes that wait.
 		calls[i].takes = spans[i].End - spans[i].Start
+		spans[i].Start = min(spans[i].Start+c.Waited, spans[i].End)
 		calls[i].Arrived = max(c.Arrived.Sub(first), calls[max(0, i-1)].Arrived)
 	}
 	return spans
@@ -378,43 +408,4 @@ func measure(m *transcript.Message, calls []Call) []Span {
 
 func onlyReads(c plan.Call) bool {
 	return !c.Exclusive() && !slices.ContainsFunc(c.Claims, func(c plan.Claim) bool { return c.Access != plan.Read })
-}
-
-func ranTogether(a, b *transcript.Call) bool {
-	return !a.Started.IsZero() && !b.Started.IsZero() && a.Started.Before(b.Ended) && b.Started.Before(a.Ended)
-}
-
-// A verdict says what is known about the calls of a message that ran at the same time.
-type verdict struct {
-	overlap    string   // describes the first two of them that conflict
-	isUnclear  bool     // one of them is exclusive
-	unchecked  []string // in a log of keywave, the tools that the user's rules cannot judge
-	lacksTimes bool     // the log does not say when each call ran
-}
-
-func (v *verdict) noteOverlap(a, b *transcript.Call, claim plan.Claim) {
-	if v.overlap == "" {
-		resource, _, _ := strings.Cut(claim.Key, "/")
-		v.overlap = fmt.Sprintf("%s and %s of one %s", a.Name, b.Name, resource)
-	}
-}
-
-// overlaps judges the calls of another agent.
-func overlaps(m *transcript.Message, calls []Call) (v verdict) {
-	for i, c := range m.Calls {
-		v.lacksTimes = v.lacksTimes || c.Started.IsZero() || c.Ended.IsZero()
-		for j, before := range m.Calls[:i] {
-			if !ranTogether(before, c) {
-				continue
-			}
-			claim, _, conflict := shared(calls[j].class, calls[i].class)
-			switch {
-			case conflict:
-				v.noteOverlap(before, c, claim)
-			case plan.Conflict(calls[i].class, calls[j].class) && !elsewhere.MatchString(c.Name) && !elsewhere.MatchString(before.Name):
-				v.isUnclear = true
-			}
-		}
-	}
-	return v
 }

@@ -66,8 +66,8 @@ func mayHaveOwnData(a, b ruling) bool {
 	return a.server != b.server && (a.forAnyServer || b.forAnyServer)
 }
 
-// checkClaims compares the calls that keywave ran together with the user's rules. It describes the
-// first two that conflict, and returns the tools whose calls the rules cannot judge.
+// checkClaims compares the user's rules with the calls that keywave ran together or in reversed
+// order. It describes the first two that conflict, and returns the tools that the rules cannot judge.
 //
 // Calls that conflict get the classification of their rules back, which [trustOverlaps] has
 // replaced, so that the simulation keeps them apart.
@@ -79,8 +79,12 @@ func (t *recordedTools) checkClaims(m *transcript.Message, calls []Call) (v verd
 		}
 		rulings[i] = t.rulingOf(m, c)
 		for j, before := range m.Calls[:i] {
-			if endsBefore(before, c) || endsBefore(c, before) {
+			if endsBefore(before, c) {
 				continue
+			}
+			what := overlapped
+			if endsBefore(c, before) {
+				what = ranReversed
 			}
 			a, b := rulings[j], rulings[i]
 			claim, _, conflict := shared(a.class, b.class)
@@ -95,7 +99,8 @@ func (t *recordedTools) checkClaims(m *transcript.Message, calls []Call) (v verd
 			}
 			if conflict && !isAmbiguous {
 				calls[j].class, calls[i].class = a.class, b.class
-				v.noteOverlap(before, c, claim)
+				calls[j].isGuessed, calls[i].isGuessed = false, false
+				v.note(what, before, c, claim)
 			}
 		}
 	}
@@ -126,11 +131,34 @@ func trustOverlaps(m *transcript.Message, calls []Call) {
 				continue
 			}
 			if calls[j].class.Exclusive() {
-				calls[j].class = plan.Free()
+				calls[j].setFree()
 			}
 			if plan.Conflict(calls[j].class, calls[i].class) {
-				calls[i].class = plan.Free()
+				calls[i].setFree()
 			}
+		}
+	}
+}
+
+// setFree lets a call conflict with nothing. The rolling pool then takes it for a read. That is no
+// guess for the shell, which keywave lets overlap only to read.
+func (c *Call) setFree() {
+	mayWrite := !onlyReads(c.class) && !shells.MatchString(c.Name)
+	c.isGuessed = c.isGuessed || mayWrite
+	c.class = plan.Free()
+}
+
+// hasGuess reports whether the simulated times of a message rest on a guess.
+func hasGuess(calls []Call) bool {
+	return slices.ContainsFunc(calls, func(c Call) bool { return c.isGuessed })
+}
+
+// noteGuessed remembers which tools of such a message need a rule. That includes those that have
+// overlapped nothing: they count as writes, which is a guess too.
+func (r *Report) noteGuessed(calls []Call) {
+	for _, c := range calls {
+		if c.isGuessed || c.unfit != nil {
+			r.guessedTools = withName(r.guessedTools, withReason(c.Name, c.unfit))
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/bench/transcript"
 	"github.com/keywave-go/keywave/tool/rules"
@@ -55,7 +56,8 @@ func TestOnlyTheUsersRulesJudgeCallsThatKeywaveRanTogether(t *testing.T) {
 		switch c.want {
 		case "overlap":
 			assert.Equal(t, []int{1, 1, 0}, counts, c)
-			assert.Regexp(t, "claims too little.*longer than recorded, because", summary, c)
+			assert.Regexp(t, "claims too little.*(longer than recorded, because|these tools: other.$)", summary, c)
+			assert.NotContains(t, summary, "first-fit", c)
 		case "none":
 			assert.Equal(t, []int{1, 0, 0}, counts, c)
 			assert.NotRegexp(t, "claims too little|unchecked", summary, c)
@@ -67,7 +69,7 @@ func TestOnlyTheUsersRulesJudgeCallsThatKeywaveRanTogether(t *testing.T) {
 }
 
 func TestOneCleanMessageDoesNotClearTheUncheckedOnes(t *testing.T) {
-	serial, parallel := message("1", "put a 1 2", "put a 2 3", "put a 0 1"), message("2", "put a 0 1", "put b 0 1")
+	serial, parallel := message("1", "put a 0 1", "put a 1 2", "put a 2 3"), message("2", "put a 0 1", "put b 0 1")
 	assert.Contains(t, replayOwn(nil, serial, parallel).Summary()[0], "do not show whether conflicting calls overlapped in 1 of 2")
 	assert.Regexp(t, "^No overlap.*2 of 2", replayOwn(rules.Rules{"put": writesBin}, serial, parallel).Summary()[0])
 }
@@ -93,4 +95,72 @@ func TestAMissingStartDoesNotTurnGuessesIntoOverlaps(t *testing.T) {
 	r := replayOwn(nil, m)
 	assert.Empty(t, r.Overlaps)
 	assert.Equal(t, 1, r.NoStart)
+}
+
+// atOnce lets the calls of a message arrive together, as they do in keywave's own logs.
+func atOnce(m *transcript.Message) *transcript.Message {
+	for _, c := range m.Calls {
+		c.Arrived = begin
+	}
+	return m
+}
+
+func TestOnlyKeywavesOwnLogsAreCheckedForAReversedOrder(t *testing.T) {
+	declared := rules.Rules{"put": writesBin}
+	reversed := message("1", "put a 1 2", "put a 0 1")
+	assert.Empty(t, ReplayWith(slices.Values([]*transcript.Message{reversed}), 8, 0, declared).Overlaps)
+
+	both := replayOwn(declared, reversed, message("2", "put a 0 1", "put a 0 1"), message("3", "put a 1 2", "put b 0 1"))
+	assert.Equal(t, "Conflicting calls overlapped in 1 message, and ran in reversed order in 1 message. "+
+		"The logs have enough detail for 3 of 3 messages with several calls.", both.Summary()[0])
+	assert.Len(t, both.Overlaps, 2)
+
+	withoutRules := replayOwn(nil, reversed)
+	assert.Equal(t, 1, withoutRules.Unchecked)
+	assert.Contains(t, withoutRules.Summary()[1], "together or in reversed order")
+}
+
+func TestNoSimulatedTimeRestsOnAGuess(t *testing.T) {
+	messages := func() []*transcript.Message {
+		return []*transcript.Message{
+			atOnce(message("guessed", "put a 0 1", "put b 0 1", "put c 1 2", "put d 1 2", "get e 2 3")),
+			atOnce(message("known", "free a 0 1", "free b 1 2")),
+		}
+	}
+	for want, declared := range map[string]rules.Rules{
+		"put, get.": {},
+		"put.":      {"put": {}, "get": {}},
+		"put":       {"*": rules.WritesKey("bins", "")},
+		"put (its rule does not fit: the argument id is missing), get.": {"put": rules.WritesKey("bins", "id")},
+	} {
+		declared["free"] = rules.Rule{Free: true}
+		r := replayOwn(declared, messages()...)
+		assert.Contains(t, r.Summary()[len(r.Summary())-1], "a rule of its own for each of these tools: "+want)
+		assert.NotRegexp(t, "would have taken|no gain", pageOf(t, r), want)
+		assert.Zero(t, r.Waits.Waves, want)
+		require.Len(t, r.Faster, 1, want)
+		assert.Equal(t, "free", r.Faster[0].Text)
+	}
+
+	r := replayOwn(rules.Rules{"put": writesBin, "get": rules.ReadsKey("bins", "filePath")}, messages()[0])
+	assert.Equal(t, Waits{Messages: 1, Recorded: 3 * time.Second, Rolling: 5 * time.Second, Keyed: time.Second, Waves: time.Second}, r.Waits)
+	assert.Contains(t, r.Summary()[2], "would have taken 5s")
+}
+
+func TestAGuessedMessageIsDrawnOnlyAsRecorded(t *testing.T) {
+	declared := rules.Rules{"put": writesBin}
+	assert.Len(t, replayOwn(declared, message("1", "put a 0 1", "put a 0 1")).Overlaps[0].Timelines(), 3)
+	assert.Len(t, replayOwn(declared, message("1", "put a 0 1", "put a 0 1", "other a 0 1")).Overlaps[0].Timelines(), 1)
+}
+
+func TestKeywavesOwnToolsNeedNoRulesForAComparison(t *testing.T) {
+	m := message("1", "edit - 0 1", "edit - 0 1", "read - 0 1", "shell - 0 1")
+	// The read seems to conflict with the first edit, because the log does not say that case counts.
+	for i, path := range []string{"a", "b", "A"} {
+		m.Calls[i].Arguments = `{"path": "` + path + `"}`
+	}
+	r := replayOwn(nil, m)
+	assert.Equal(t, 3*time.Second, r.Waits.Rolling)
+	assert.Equal(t, "So keyed beats the rolling pool, but is not noticeably faster than what was recorded.",
+		r.Summary()[len(r.Summary())-1])
 }

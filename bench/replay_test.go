@@ -16,6 +16,7 @@ import (
 	"github.com/keywave-go/keywave/bench/timeline"
 	"github.com/keywave-go/keywave/bench/transcript"
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/rules"
 )
 
 var begin = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -49,9 +50,10 @@ func TestOverlappingEditsAreFound(t *testing.T) {
 	}, 8)
 	require.Len(t, r.Overlaps, 1)
 	f := r.Overlaps[0]
-	assert.Equal(t, "edit and edit of one file", f.Text)
+	assert.Equal(t, "edit and edit overlapped, although they share a file", f.Text)
 	assert.Equal(t, []string{"3:7", "4:7"}, f.Places)
 	assert.Len(t, f.Example, 3, "the message with the most conflicts")
+	assert.Equal(t, "4:7", f.ExamplePlace())
 	assert.Equal(t, []int{0, 1}, f.Example[2].After)
 	assert.Equal(t, 1, r.Unclear)
 	assert.Equal(t, "Conflicting calls overlapped in 2 messages. The logs have enough detail for 4 of 5 messages with several calls.", r.Summary()[0])
@@ -83,9 +85,37 @@ func TestWaitsAreCompared(t *testing.T) {
 		c.Arrived = begin
 	}
 	r = Replay([]*transcript.Message{m}, 8)
-	assert.Equal(t, Waits{Messages: 1, Recorded: 5 * time.Second, Rolling: 5 * time.Second, Keyed: 2 * time.Second}, r.Waits)
+	assert.Equal(t, Waits{Messages: 1, Recorded: 5 * time.Second, Rolling: 5 * time.Second, Keyed: 2 * time.Second, Waves: 2 * time.Second}, r.Waits)
 	require.Len(t, r.Faster, 1)
 	assert.Equal(t, 3*time.Second, r.Faster[0].Saved)
+}
+
+func TestWavesAreTimedOnlyIfAllCallsOfEachMessageArrivedAtOnce(t *testing.T) {
+	whole := atOnce(message("1", "edit a 0 3", "edit b 3 4", "edit b 4 7"))
+	r := Replay([]*transcript.Message{whole}, 8)
+	assert.Regexp(t, `pool.* 7s .*keyed scheduler.* 4s\. Its default scheduler, waves, would have taken 6s\.$`, r.Summary()[2])
+	assert.Contains(t, pageOf(t, r), "<b>keywave, keyed</b>")
+
+	r = Replay([]*transcript.Message{message("2", "edit a 0 1", "edit b 1 2"), whole}, 8)
+	assert.Zero(t, r.Waits.Waves)
+	assert.Contains(t, r.Summary()[2], "waves, can be slower than keyed.")
+}
+
+func TestAFindingSaysWhatTheCallsShare(t *testing.T) {
+	for want, rule := range map[string]rules.Rule{
+		"a file":                      rules.WritesPath("filePath"),
+		"a URL":                       {Writes: []rules.Use{{URL: "filePath"}}},
+		`data under the key "rooms"`:  rules.WritesKey("rooms", "filePath"),
+		`data under the key "memory"`: rules.WritesKey("mcp/memory", ""),
+	} {
+		m := message("1", "book - 0 1", "book - 0 1")
+		if want == "a URL" {
+			m = message("1", "book https://example.com/a 0 1", "book https://example.com/a 0 1")
+		}
+		r := ReplayWith(slices.Values([]*transcript.Message{m}), 8, 0, rules.Rules{"book": rule})
+		require.Len(t, r.Overlaps, 1, want)
+		assert.Equal(t, "book and book overlapped, although they share "+want, r.Overlaps[0].Text)
+	}
 }
 
 // Cursor has no times at all.

@@ -200,12 +200,12 @@ func printReport(out output, r *bench.Report) {
 	for _, findings := range []struct {
 		title string
 		all   []bench.Finding
-	}{{"What went wrong", r.Overlaps}, {"What keywave would have made faster", r.Faster}} {
+	}{{"What went wrong", r.Overlaps}, {"What keywave's keyed scheduler would have made faster", r.Faster}} {
 		for i, f := range findings.all {
 			if i == 0 {
 				fmt.Fprintf(out, "\n%s:\n", findings.title)
 			}
-			fmt.Fprintf(out, "%4d × %s, such as %s\n", f.Count(), command.Printable(f.Text), command.Printable(f.Places[0]))
+			fmt.Fprintf(out, "%4d × %s (see %s)\n", f.Count(), command.Printable(f.Text), command.Printable(f.ExamplePlace()))
 		}
 	}
 	if len(r.Unread) > 0 {

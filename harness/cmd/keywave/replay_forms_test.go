@@ -82,6 +82,7 @@ func TestReplaySaysHowToConvertAFormThatItCannotRead(t *testing.T) {
 		"Go structs":  `{"Turns":[{"ToolCalls":[{"Name":"get"}]}]}`,
 		"attributes":  `{"attributes":{"llm.output_messages.0.message.tool_calls.0.tool_call.function.name":"get"}}`,
 		"a span":      `{"attributes":[{"key":"gen_ai.tool.name","value":{"stringValue":"get"}}]}`,
+		"custom tool": `{"event":{"type":"custom_tool_call","name":"get"}}`,
 		"in a string": `{"output":"[{\"type\":\"tool_call\",\"name\":\"get\"}]"}`,
 	} {
 		_, err := replayFiles(t, map[string]string{"other.json": content})
@@ -100,9 +101,23 @@ func TestReplayPassesOverFilesWithoutCalls(t *testing.T) {
 	out, err := replayFiles(t, map[string]string{
 		"a.jsonl":      converted("get 1, get 2"),
 		"package.json": `{"name":"tool-call","parallel_tool_calls":true,"ToolCalls":[],"ToolCallID":""}`,
+		"scores.jsonl": `{"type":"session.auto_mode_resolved","data":{"scores":{"tool_use": 0.5,"toolCalls":-1}}}`,
+
+		"agent-a1.meta.json": `{"agentType":"general-purpose","toolUseId":"toolu_01"}`,
 	})
 	require.NoError(t, err)
-	assert.NotRegexp(t, "package.json|convert", out)
+	assert.NotRegexp(t, "could be read|convert", out)
+}
+
+func TestReplayNamesAFileWhoseCallsAreNotThoseOfFunctions(t *testing.T) {
+	for _, kind := range []string{"custom_tool_call", "apply_patch_call"} {
+		call := `{"type":"` + kind + `","call_id":"c","name":"f","input":"x"}`
+		for _, content := range []string{`{"status":"completed","output":[` + call + `]}`, `[` + call + `]`} {
+			out, err := replayFiles(t, map[string]string{"a.jsonl": converted("get 1, get 2"), "b.json": content})
+			require.NoError(t, err)
+			assert.Regexp(t, "b.json: .*only functions can be called", out, content)
+		}
+	}
 }
 
 func TestReplayReadsBedrock(t *testing.T) {

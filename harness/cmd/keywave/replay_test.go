@@ -19,7 +19,7 @@ func TestReplay(t *testing.T) {
 	require.NoError(t, err)
 	assert.Contains(t, out, "Conflicting calls overlapped in 1 message.")
 	assert.Contains(t, out, "of 15 messages with several calls.")
-	assert.Contains(t, out, "1 × mcp__files__edit_file and mcp__files__edit_file of one file")
+	assert.Contains(t, out, "1 × mcp__files__edit_file and mcp__files__edit_file overlapped, although they share a file")
 	assert.Contains(t, out, "1 program of Codex made 2 calls.\n")
 	assert.FileExists(t, "page.html")
 }
