@@ -35,8 +35,9 @@
 // If the arguments of a call do not say what its rule asks for, [Rules.Classify] returns an error,
 // and package tool runs the call alone. A guard claims what [Rules.Widest] returns instead.
 //
-// A patch claims the files in its headers, such as "*** Update File: a.go". It does not fit if it has
-// a header of an unknown kind, such as "*** Move File:", or if all its headers are indented.
+// A patch claims the files in its headers "*** Add File:", "*** Update File:", "*** Delete File:"
+// and "*** Move to:". They can be indented, if at least one is not. The patch does not fit if any
+// other line begins with *** and has a colon, except for "*** Environment ID:".
 //
 // An id can be a text or a whole number, and 7 is the same id as "7". A number of 2^53 or more,
 // which has at least 16 digits, does not fit, because tools round it differently. Its call runs

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,24 +12,11 @@ var fileHeaders = []string{"*** Add File", "*** Update File", "*** Delete File",
 // environmentHeader says where a patch applies, and names no file.
 const environmentHeader = "*** Environment ID:"
 
-// patchedFiles returns the files that patches name. It fails if they may change others too.
-func patchedFiles(patches []string) ([]string, error) {
-	var all []string
-	for _, patch := range patches {
-		files, err := filesInHeaders(patch)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, files...)
-	}
-	return all, nil
-}
-
-// filesInHeaders returns the files of one patch.
+// patchedFiles returns the files that a patch names, or an error if it may change others too.
 //
 // An indented line can be a header, which Codex accepts, or the unchanged text around a change. So
-// it may add a file, but it neither makes a patch fit nor keeps it from fitting.
-func filesInHeaders(patch string) ([]string, error) {
+// it counts only beside a header that is not indented, and only if its kind is known.
+func patchedFiles(patch string) ([]string, error) {
 	var files []string
 	hasUnindentedHeader := false
 	for line := range strings.Lines(patch) {
@@ -47,7 +33,7 @@ func filesInHeaders(patch string) ([]string, error) {
 		}
 	}
 	if !hasUnindentedHeader {
-		return nil, errors.New("the patch names no file")
+		return nil, nil // it can be a unified diff of a page that shows a patch
 	}
 	return files, nil
 }

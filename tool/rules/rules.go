@@ -160,7 +160,7 @@ func (u Use) claims(access plan.Access, args any, paths Paths) ([]plan.Claim, er
 	case len(values) == 0:
 		return nil, fmt.Errorf("the argument %s is missing", argument)
 	case u.Patch != "":
-		values, err = patchedFiles(values)
+		values, err = patchedFiles(strings.Join(values, "\n"))
 		if err != nil {
 			return nil, err
 		}
@@ -188,7 +188,7 @@ func (u Use) claims(access plan.Access, args any, paths Paths) ([]plan.Claim, er
 	}
 	c, err := classify(values...)
 	if err == nil && c.Exclusive() {
-		err = errors.New("a call with these paths must run alone")
+		err = errors.New("the patch names no file")
 	}
 	return c.Claims, err
 }
