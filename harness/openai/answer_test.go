@@ -94,6 +94,16 @@ func TestCallsOfAResponseKeepTheOrderOfTheirIndexes(t *testing.T) {
 	}
 }
 
+func TestACallOfAHostedProgramRunsIfItsResponseIsCompleted(t *testing.T) {
+	const call = `{"type":"function_call","name":"f","arguments":"{}","status":"in_progress","caller":{"type":"program"}}`
+	for status, cutOff := range map[string]bool{"completed": false, "incomplete": true} {
+		answer := whole(200, `{"status":"`+status+`","output":[`+call+`,`+callItem+`]}`)
+		got := newScript(t, Config{API: Responses}, answer).step().Calls
+		require.Len(t, got, 2)
+		assert.Equal(t, cutOff, got[0].CutOff, status)
+	}
+}
+
 func TestAnswersAreJudgedAsByParseCalls(t *testing.T) {
 	choice := func(reason, members string) string {
 		return `{"finish_reason":"` + reason + `","message":{` + members + `}}`

@@ -37,9 +37,9 @@
 //	})
 //	agent, err := harness.New(ctx, log, harness.Config{Model: model, Tools: tools, Window: 1_000_000})
 //
-// The thought signatures of calls are sent back. That of a text is lost unless the server puts it
-// into the message's extra_content or thought_signature, which LiteLLM does not. For Vertex, pass a
-// Client that renews its tokens.
+// The thought signatures of calls are sent back. That of a text is sent back only if it comes in the
+// message's extra_content, thought_signature or reasoning_details, and so not through LiteLLM. For
+// Vertex, pass a Client that renews its tokens.
 //
 // For Claude, use the module harness/kwanthropic/v2. Anthropic's own compatible endpoint is meant only
 // for trying its models, and does not cache the conversation.
@@ -76,7 +76,7 @@
 //   - A short message of the assistant is put between results and a message of the user.
 //   - Reasoning that the server does not take back is left out.
 //   - If the server demands reasoning with every answer, those without any get a placeholder.
-//     In a chat it is one space, which also replaces an empty reasoning_content.
+//     In a chat, one space takes the place of a missing or empty reasoning_content.
 //   - Alternatives at the top of a schema move to its description.
 //   - If none of these helps, the ids of calls are sent as nine letters or digits, as Mistral's models
 //     demand. The log keeps the original ids.

@@ -142,6 +142,16 @@ func TestAPlaceholderReplacesEmptyReasoningButNoOther(t *testing.T) {
 	assert.Regexp(t, `"reasoning_content":"Hm\.".*"reasoning_content":" "`, s.sent[3])
 }
 
+func TestTheAnswerBetweenResultsAndAMessageGetsAPlaceholderToo(t *testing.T) {
+	s := newScript(t, Config{API: Chat}, events(pieceEvent(0, "a", "f", "{}"), stop),
+		whole(400, "roles must alternate"), whole(400, "reasoning_content is missing"), events(saysHi, stop))
+	s.step()
+	s.Messages = append(s.Messages, hello...)
+	s.step()
+	require.Len(t, s.sent, 4)
+	assert.Contains(t, s.sent[3], `{"content":"I have the results.","reasoning_content":" ","role":"assistant"}`)
+}
+
 func TestANestedErrorIsReadLikeAPlainOne(t *testing.T) {
 	for failure, want := range map[string]struct {
 		text     string

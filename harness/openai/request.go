@@ -92,7 +92,8 @@ func (m *model) messages(r harness.Request, w workarounds) []object {
 	flush := func() {
 		if len(user) > 0 {
 			if n := len(messages); w.has(alternateRoles) && n > 0 && messages[n-1]["role"] == "tool" {
-				messages = append(messages, object{"role": "assistant", "content": "I have the results."})
+				between := session.Message{Content: tool.Text("I have the results.").Content}
+				messages = append(messages, m.assistant(between, w)...)
 			}
 			messages = append(messages, object{"role": "user", "content": m.content(user, images)})
 			user = nil
@@ -151,8 +152,8 @@ func (m *model) assistant(message session.Message, w workarounds) []object {
 	if text := message.Text(); text != "" || len(message.Calls) == 0 {
 		out["content"] = text
 	}
-	lacksReasoning := n.Content == nil || *n.Content == ""
-	if w.has(emptyReasoning) && lacksReasoning {
+	lacksContent := n.Content == nil || *n.Content == ""
+	if w.has(emptyReasoning) && lacksContent {
 		// Kimi and DeepSeek are reported to refuse an empty text like a missing one.
 		n.Content = new(" ")
 	}

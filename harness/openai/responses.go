@@ -99,7 +99,7 @@ func (a *answer) addResponse(data []byte) error {
 	default: // some servers do not repeat the items of their stream
 		a.sortItems()
 	}
-	if err := a.addItems(); err != nil {
+	if err := a.addItems(r.Status); err != nil {
 		return &serverError{status: http.StatusOK, body: []byte(err.Error())}
 	}
 	a.reason, a.ended = cmp.Or(r.Incomplete.Reason, r.Status, "completed"), true
@@ -107,8 +107,14 @@ func (a *answer) addResponse(data []byte) error {
 }
 
 // addItems adds the calls of the items, and their text as far as it was not streamed.
-func (a *answer) addItems() error {
-	all, _ := json.Marshal(append([]json.RawMessage{}, a.items...)) // they came from JSON
+func (a *answer) addItems(status string) error {
+	response := object{"output": append([]json.RawMessage{}, a.items...)}
+	// This status shows that the call of a hosted program is whole. The others are left to
+	// [answer.judgeCalls], because an early end must not become an error here.
+	if status == "completed" {
+		response["status"] = status
+	}
+	all, _ := json.Marshal(response) // the items came from JSON
 	calls, err := tool.ParseCalls(all)
 	if err != nil {
 		return err

@@ -39,7 +39,7 @@ var refusals = []struct {
 }{
 	{alternateRoles, true, "with alternating roles", regexp.MustCompile(`(?i)role .user. after role .tool|roles must alternate`)},
 	{flatSchemas, true, "with simpler schemas", regexp.MustCompile(`anyOf.* at the top level`)},
-	{emptyReasoning, true, "with empty reasoning", demandsReasoning},
+	{emptyReasoning, true, "with placeholders for reasoning", demandsReasoning},
 	{noEncryption, true, "without encrypted reasoning", regexp.MustCompile(`(?i)encrypted.content.*not supported`)},
 	{noStaleReasoning, false, "without earlier reasoning", staleReasoning},
 	{noReasoning, true, "without earlier reasoning", refusesReasoning},
