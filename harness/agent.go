@@ -255,8 +255,8 @@ func (a *Agent) SetLimit(n int) {
 // request: before that, only the context of Ask cancels it.
 //
 // For a stop button, pass [ErrStopped]. If the turn has begun, Cancel then returns when the log has
-// saved the stop. An earlier stop is saved only when Ask returns, so wait for both before you tell
-// the person that the task has stopped. A crash before that can let the task resume.
+// saved the stop. An earlier stop is saved only when Ask returns, and a crash before that can let
+// the task resume. So confirm a stop only after both Cancel and Ask have returned.
 //
 // Cancel with ErrStopped would wait forever if you called it from a method of your [session.Store],
 // or while you hold a lock that the store needs. In those places, start it in a goroutine, and do

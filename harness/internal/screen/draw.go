@@ -130,7 +130,8 @@ func drawCalls(out Output, dir string, s *session.Step, now time.Time, below fun
 }
 
 // drawRows is like [drawCalls], with a function that returns what follows the name of each call.
-func drawRows(out Output, dir string, argumentsOf func(tool.Call) string, s *session.Step, now time.Time, below func(*session.Call) string) {
+func drawRows(out Output, dir string, argumentsOf func(tool.Call) string,
+	s *session.Step, now time.Time, below func(*session.Call) string) {
 	all := rows(s.Calls, "  ")
 	if len(all) == 0 {
 		return

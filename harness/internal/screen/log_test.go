@@ -33,6 +33,7 @@ func TestOnlyALogNamesCallsByTheirArguments(t *testing.T) {
 	started := session.Event{Type: session.Started, At: "1.1.1"}
 	assert.Equal(t, "1.1.1 receive bin=A2 qty=1 runs", Printer{ForLog: true}.describe(v, started))
 	assert.Equal(t, "1.1.1 receive runs", Printer{}.describe(v, started))
+	assert.Equal(t, "list", logLabel("", tool.Call{Name: "list", Arguments: "{}"}))
 }
 
 func TestANarrowLogCutsArgumentsBeforeTheNameOfTheTool(t *testing.T) {

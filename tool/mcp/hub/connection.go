@@ -90,7 +90,7 @@ func (c *connection) Read(ctx context.Context) (jsonrpc.Message, error) {
 	}
 }
 
-// accept reports whether a request is to be handled.
+// accept reports whether the SDK is to handle a request. If not, it has answered the request.
 func (c *connection) accept(ctx context.Context, r *jsonrpc.Request) bool {
 	if _, repeated := c.open.Load(r.ID); repeated {
 		c.refuse(ctx, r, link.RepeatedID())
