@@ -100,6 +100,7 @@ func TestAPatchClaimsAllItsFilesOrDoesNotFit(t *testing.T) {
 		{first + " *** Note: b\n+*** Add File: b\n-*** Move File: b\n*** End of File", onlyA},
 		{first + "*** Move File: b -> c\n", `the patch has an unknown header, "*** Move File: b -> c"`},
 		{first + "***Update File: b\n", `the patch has an unknown header, "***Update File: b"`},
+		{first + " *** Add File\n", onlyA},
 		{"--- a/doc\n+++ b/doc\n@@ -1 +1 @@\n *** Update File: a\n", "the patch names no file"},
 		{[]string{first, "*** Add File: b"}, onlyA + ", write file/w/b/..."},
 		{[]string{"apply_patch", first}, onlyA},

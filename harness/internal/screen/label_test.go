@@ -40,6 +40,7 @@ func TestCommandsAreShownWholeWithTheirLastLines(t *testing.T) {
 		var out strings.Builder
 		drawCalls(Output{&out, columns}, "", step, time.Time{}, output)
 		assert.Contains(t, strings.ReplaceAll(out.String(), "\n  ↪ ", ""), prefix+script)
+		assert.Equal(t, prefix == "$ ", strings.Contains(out.String(), "$ "), "only a command that is cut is repeated")
 		assert.Contains(t, out.String(), "│ FAIL")
 		assert.NotRegexp(t, fmt.Sprintf(".{%d}", columns+1), out.String())
 	}
