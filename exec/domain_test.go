@@ -141,7 +141,32 @@ func TestE13LaneOfABodyStaysInItsDomain(t *testing.T) {
 	}, exec.In(odd)))
 }
 
+// A recording domain keeps the last request.
+type recording struct {
+	exec.Domain
+	last exec.Request
+}
+
+func (d *recording) Enqueue(r exec.Request) (exec.Lease, error) {
+	d.last = r
+	return d.Domain.Enqueue(r)
+}
+
+func TestAJobTellsItsDomainWhatItDoesAndLearnsOfItsStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j, d := newJournal(), &recording{Domain: exec.NewDomain()}
+		l := submit(t, t.Context(), nil, exec.In(d))
+		_, err := l.Submit(fullJob{&job{j: j}})
+		require.NoError(t, err)
+		require.NoError(t, wait(l))
+		assert.Equal(t, exec.Request{Tool: "edit", Arguments: []byte(`{"n": 1}`)}, d.last)
+		assert.Equal(t, []string{"0s starting 0", "0s run 0"}, j.of("starting", "run"))
+	})
+}
+
 func TestE13FencingToken(t *testing.T) {
+	_, ok := exec.FencingToken(t.Context())
+	assert.False(t, ok, "outside of a body")
 	for _, opt := range []exec.Option{exec.Limit(2), exec.Shared(semaphore.NewWeighted(1))} {
 		require.NoError(t, run(t.Context(), times(1, plan.Free()), func(ctx context.Context, _ int) error {
 			_, ok := exec.FencingToken(ctx)

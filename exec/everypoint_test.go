@@ -183,3 +183,61 @@ func TestE9PanicAtEveryPoint(t *testing.T) {
 		})
 	}
 }
+
+// A fullJob also has the optional methods, and notes their calls in its journal.
+type fullJob struct{ *job }
+
+func (b fullJob) note(method string) { b.j.add(b.i, method, nil) }
+
+func (b fullJob) Tool() string      { b.note("tool"); return "edit" }
+func (b fullJob) Arguments() []byte { b.note("arguments"); return []byte(`{"n": 1}`) }
+func (b fullJob) Starting()         { b.note("starting") }
+
+func (b fullJob) Lookup(bool) func(context.Context) {
+	b.note("lookup")
+	return func(context.Context) {}
+}
+
+// A noting admission notes in a journal that it is called.
+type noting struct {
+	plan.Admission
+	j *journal
+}
+
+func (n noting) note() plan.Admission {
+	n.j.add(-1, "admission", nil)
+	return n.Admission
+}
+
+func (n noting) Submit(calls ...plan.Call)          { n.note().Submit(calls...) }
+func (n noting) Next() (int, bool)                  { return n.note().Next() }
+func (n noting) Start(i int, c plan.Call) bool      { return n.note().Start(i, c) }
+func (n noting) Wait(i int)                         { n.note().Wait(i) }
+func (n noting) Settle(i int)                       { n.note().Settle(i) }
+func (n noting) Commit(i int)                       { n.note().Commit(i) }
+func (n noting) Blocked(i int) (plan.Blocker, bool) { return n.note().Blocked(i) }
+
+func TestE9APanicNamesTheOptionalMethodOrTheAdmission(t *testing.T) {
+	for point, reached := 0, true; reached && !t.Failed(); point++ {
+		synctest.Test(t, func(t *testing.T) {
+			j := newJournal()
+			j.on = func(n int, _ event) {
+				if n == point {
+					panic(errTest)
+				}
+			}
+			admission := func() plan.Admission { return noting{plan.NewKeyed(), j} }
+			l := submit(t, t.Context(), nil, exec.Admit(admission), exec.In(exec.NewDomain()))
+			jobs := j.jobs(plan.Writes("a"), plan.Reads("a"), plan.Reads("a"))
+			jobs[1].asks(time.Second)
+			_, _ = l.Submit(fullJob{jobs[0]}, fullJob{jobs[1]}, fullJob{jobs[2]}) // the lane can have failed
+			err := wait(l)
+			reached = point < len(j.all())
+			if p, failed := errors.AsType[*exec.PanicError](err); failed {
+				at := j.all()[point]
+				assert.Equal(t, at.call, p.Call, "%v", at)
+				assert.Equal(t, at.stage, strings.ToLower(p.In))
+			}
+		})
+	}
+}

@@ -21,3 +21,16 @@ func TestObserveTwice(t *testing.T) {
 	assert.NotEmpty(t, first)
 	assert.Equal(t, first, second)
 }
+
+func TestALaneTellsItsSettings(t *testing.T) {
+	settings := func(opts ...exec.Option) []any {
+		l := submit(t, t.Context(), nil, opts...)
+		require.NoError(t, wait(l))
+		limit, keyed, flushes := l.Settings()
+		return []any{limit, keyed, flushes}
+	}
+	keyed := exec.Admit(plan.NewKeyed)
+	assert.Equal(t, []any{exec.DefaultLimit, false, false}, settings())
+	assert.Equal(t, []any{2, true, true}, settings(exec.Limit(2), keyed, exec.Flush(takes(0))))
+	assert.Equal(t, []any{1, false, false}, settings(exec.Limit(1), keyed))
+}
