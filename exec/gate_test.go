@@ -384,7 +384,8 @@ func TestWaitAfterRelease(t *testing.T) {
 }
 
 func TestOptionsThatAGateCannotHonour(t *testing.T) {
-	for _, opt := range []exec.Option{exec.Admit(plan.NewWaves), exec.GracePeriod(time.Second), exec.Patience(0)} {
+	flush := exec.Flush(takes(0))
+	for _, opt := range []exec.Option{exec.Admit(plan.NewWaves), exec.GracePeriod(time.Second), exec.Patience(0), flush} {
 		_, err := exec.NewGate(opt)
 		assert.ErrorIs(t, err, exec.ErrOption)
 	}

@@ -33,7 +33,7 @@ func (s *shop) cancel(order string, body func(context.Context) error) work {
 			return plan.Call{}, err
 		}
 		if !ok {
-			return plan.Call{}, errTest
+			return plan.Free(), errTest // with an error, the claims must not count
 		}
 		return plan.Writes(order, owner.(string)), nil
 	}}

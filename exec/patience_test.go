@@ -37,6 +37,7 @@ func TestE17AnOvertakenCallDoesNotWriteLast(t *testing.T) {
 		retry := reserve(g, plan.Writes("a"))
 		enter(t, retry)
 		retry.Leave()
+		enter(t, reserve(g, plan.Free())) // an unrelated call does not undo that
 		assert.ErrorIs(t, entersSoon(t, late), exec.ErrOvertaken)
 		assert.ErrorIs(t, entersSoon(t, late), exec.ErrOvertaken)
 	})
@@ -66,10 +67,12 @@ func TestALateCallThatNobodyHasPassedRuns(t *testing.T) {
 		g, err := exec.NewGate()
 		require.NoError(t, err)
 		write := func() plan.Call { return plan.Writes("k") }
-		late := g.Reserve("late", write)
+		earlier, late := g.Reserve("earlier", write), g.Reserve("late", write)
+		runAt(t, t.Context(), earlier, takes(0))
 		_, err = g.Reserve("next", write).Enter(t.Context())
 		require.ErrorIs(t, err, exec.ErrAbsent)
-		g.Reserve("unrelated", plan.Free)
+		runAt(t, t.Context(), g.Reserve("unrelated", plan.Free), takes(0))
+		runAt(t, t.Context(), earlier, takes(0)) // the retry of an earlier call passes nothing
 		_, err = late.Enter(t.Context())
 		assert.NoError(t, err)
 		late.Leave()

@@ -1,6 +1,7 @@
 package exec_test
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -76,6 +77,10 @@ func TestYieldingCallLeavesAtItsLimit(t *testing.T) {
 			first, second := writersInOneGate(t, "a", option)
 			_, err = first.EnterYielding(t.Context(), 0)
 			require.ErrorIs(t, err, exec.ErrBusy, name)
+
+			lookup := func(context.Context) (plan.Call, error) { return plan.Writes("a"), nil }
+			_, err = newGate(t, option).ReserveContext("edit", lookup).EnterYielding(t.Context(), 0)
+			require.ErrorIs(t, err, exec.ErrBusy, "%s: with a look-up", name)
 
 			holder.Leave()
 			_, err = second.EnterYielding(t.Context(), 0)

@@ -42,15 +42,31 @@ func TestE20ASkippedCallCostsNoOtherItsTurn(t *testing.T) {
 	})
 }
 
-func TestE20ASkippedWriteOutdatesNoLookup(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var s shop
-		s.owners.Store("order", "customer")
-		g := newGate(t)
-		time.AfterFunc(2*time.Second, reserve(g, plan.Writes("order")).Skip)
-		enter(t, g.ReserveContext("cancel", s.cancel("order", nil).lookup))
-		assert.EqualValues(t, 1, s.queries.Load())
-	})
+// The write gives up its place during the look-up. It matters only whether it has run in that place.
+func TestE20OnlyAWriteThatHasRunOutdatesALookup(t *testing.T) {
+	for before, queries := range map[string]int32{"nothing": 1, "hold": 2, "leave": 1} {
+		synctest.Test(t, func(t *testing.T) {
+			var s shop
+			s.owners.Store("order", "customer")
+			g := newGate(t)
+			write := reserve(g, plan.Writes("order"))
+			switch before {
+			case "hold":
+				enter(t, write)
+				write.Hold()
+			case "leave":
+				runAt(t, t.Context(), write, takes(0))
+			}
+			time.AfterFunc(time.Millisecond, func() {
+				cancelled, cancel := context.WithCancel(t.Context())
+				cancel()
+				_, err := write.Enter(cancelled)
+				assert.ErrorIs(t, err, context.Canceled)
+			})
+			enter(t, g.ReserveContext("cancel", s.cancel("order", nil).lookup))
+			assert.Equal(t, queries, s.queries.Load(), before)
+		})
+	}
 }
 
 func TestE20ARetryRepeatsItsLookup(t *testing.T) {
@@ -76,6 +92,41 @@ func TestE18TenantsShareAGate(t *testing.T) {
 			framework.Wait()
 		})
 	}
+}
+
+// The call of B is the latest conflict of the last call, and must not hide the one on hold.
+func TestE18ACallThatPassesOneTenantStillWaitsForAnEarlierCallOfItsOwn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, start := newGate(t, exec.In(exec.NewDomain()), byTenant), time.Now()
+		a, b := as(t.Context(), "A"), as(t.Context(), "B")
+		unrelated, held := reserve(g, plan.Free()), reserve(g, plan.Writes("k"))
+		_, err := unrelated.Enter(a)
+		require.NoError(t, err)
+		_, err = held.Enter(a)
+		require.NoError(t, err)
+		held.Hold()
+		time.AfterFunc(time.Minute, held.Skip)
+		_, err = reserve(g, plan.Writes("k")).Enter(b)
+		require.NoError(t, err)
+		assert.Equal(t, time.Minute, runAt(t, a, reserve(g, plan.Writes("k")), takes(0)).Sub(start))
+	})
+}
+
+// Only the nested call has a tenant, which it inherits.
+func TestE17ACallWithoutATenantKeepsItsOrderWithOneThatHasOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		agent := reserve(newGate(t, exec.In(exec.NewDomain()), byTenant), subAgent)
+		nested, err := agent.Enter(as(t.Context(), "A"))
+		require.NoError(t, err)
+		g, start := newGate(t), time.Now()
+		for i, ctx := range []context.Context{nested, t.Context(), nested} {
+			p := reserve(g, plan.Writes("k"))
+			_, err := p.Enter(ctx)
+			require.NoError(t, err)
+			assert.Equal(t, time.Duration(i)*time.Minute, time.Since(start))
+			time.AfterFunc(time.Minute, p.Leave)
+		}
+	})
 }
 
 // The exclusive call of tenant B redirects the next one, while that of tenant A still runs.

@@ -56,6 +56,9 @@ func (j *workJob) Lookup(outdated bool) func(context.Context) {
 	}
 	return func(ctx context.Context) {
 		j.class, j.err = j.lookup(ctx)
+		if j.err != nil {
+			j.class = plan.Call{}
+		}
 		j.lookedUp = true
 	}
 }

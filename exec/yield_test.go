@@ -1,6 +1,7 @@
 package exec_test
 
 import (
+	"context"
 	"crypto/rand"
 	"sync"
 	"testing"
@@ -65,10 +66,12 @@ func TestYieldingCallLetsOthersPass(t *testing.T) {
 		wg.Go(func() { readFor(t, time.Hour, in) })
 		synctest.Wait()
 
-		writer, _ := writersInOneGate(t, "a", in)
+		var line exec.Timeline
+		writer, _ := writersInOneGate(t, "a", in, exec.Observe(line.Add))
 		wg.Go(func() {
 			_, err := writer.EnterYielding(t.Context(), 10*time.Minute)
 			assert.ErrorIs(t, err, exec.ErrBusy)
+			assert.Equal(t, exec.WaitDomain, line.Spans()[0].Waits[0].For)
 		})
 		for range 300 {
 			assert.Zero(t, readFor(t, 300*time.Millisecond, in))
@@ -134,4 +137,23 @@ func TestAYieldingCallThatGivesUpItsPlaceInTheQueueDoesNotRun(t *testing.T) {
 		yielding.Leave()
 		assert.Equal(t, 1, g.peak)
 	})
+}
+
+// The call looks up whenever it has its claims, both when it looks for a permit and when it queues.
+func TestAYieldingCallWhoseLookupFailsDoesNotRun(t *testing.T) {
+	for successes := range 30 {
+		synctest.Test(t, func(t *testing.T) {
+			g := newGate(t, exec.In(exec.NewDomain()), exec.Shared(semaphore.NewWeighted(0)))
+			lookups := 0
+			p := g.ReserveContext("edit", func(context.Context) (plan.Call, error) {
+				lookups++
+				if lookups > successes {
+					return plan.Call{}, errTest
+				}
+				return plan.Call{}, nil
+			})
+			_, err := p.EnterYielding(t.Context(), time.Minute)
+			assert.Equal(t, errTest, err, "after %d look-ups", successes)
+		})
+	}
 }
