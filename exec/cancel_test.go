@@ -90,6 +90,7 @@ func TestE5CancelOneCall(t *testing.T) {
 			l.CancelCall(i, errTest)
 		}
 		l.CancelCall(-1, errTest)
+		l.CancelCall(len(jobs), errTest)
 		l.CancelCall(99, errTest)
 		require.NoError(t, wait(l))
 		assert.Equal(t, errTest, j.outcome(0), "from the body")
@@ -110,16 +111,46 @@ func TestE5CancelRightAfterSubmit(t *testing.T) {
 				j, timeline := newJournal(), new(exec.Timeline)
 				l, err := exec.NewLane(t.Context(), exec.Observe(timeline.Add))
 				require.NoError(t, err)
+				var want error
 				if laneIsCancelled {
 					l.Cancel(errTest)
+					want = errTest
 				}
 				_, err = l.Submit(j.jobs(plan.Free())[0])
 				require.NoError(t, err)
 				l.CancelCall(0, errTest)
-				_ = wait(l)
+				assert.Equal(t, want, wait(l))
 				assert.Len(t, j.of("settled"), 1)
 				checkTimeline(t, timeline.Spans())
 			})
+		})
+	}
+}
+
+// Call 1 is approved while the outcome of call 0 is recorded. The commit of call 0 comes first.
+func TestE5ACommitCanStopACallThatIsReadyToStart(t *testing.T) {
+	for _, stop := range []string{"cancel the lane", "cancel the call", "fail"} {
+		synctest.Test(t, func(t *testing.T) {
+			j, l := newJournal(), submit(t, t.Context(), nil)
+			jobs := j.named("", "")
+			jobs[0].settled = func(ctx context.Context, _ exec.Outcome) error { return sleep(ctx, time.Hour) }
+			jobs[0].commit = func(context.Context) error {
+				switch stop {
+				case "cancel the lane":
+					l.Cancel(errTest)
+				case "cancel the call":
+					l.CancelCall(1, errTest)
+				default:
+					return errTest
+				}
+				return nil
+			}
+			jobs[1].asks(time.Minute)
+			_, err := l.Submit(jobs[0], jobs[1])
+			require.NoError(t, err)
+			assert.Equal(t, stop == "cancel the call", wait(l) == nil, stop)
+			assert.IsType(t, new(exec.NotRunError), j.outcome(1), stop)
+			assert.ErrorIs(t, j.outcome(1), errTest, stop)
 		})
 	}
 }

@@ -124,7 +124,11 @@ func TestE9ErrorThatUsesTheLane(t *testing.T) {
 func TestRunReturnsTheFirstError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
-		results, err := exec.Run(t.Context(), times(3, plan.Free()), func(ctx context.Context, i int) (int, error) {
+		results, err := exec.Run(t.Context(), times(4, plan.Free()), func(ctx context.Context, i int) (int, error) {
+			if i == 3 {
+				<-ctx.Done()
+				panic("a later fault")
+			}
 			if i == 1 {
 				<-time.After(time.Second)
 				return 0, errTest

@@ -72,9 +72,10 @@ func TestE15AWriteBelowATreeOutdatesItsReader(t *testing.T) {
 	})
 }
 
-// While call 0 is committed for an hour, call 1 returns, or gets what it has waited for.
+// While call 0 is committed for an hour, call 1 returns, gets what it has waited for, or has just
+// been prepared.
 func TestE19ABusyLaneHoldsNothing(t *testing.T) {
-	for _, waits := range []bool{false, true} {
+	for _, stage := range []string{"runs", "waits", "is prepared"} {
 		for _, what := range []string{"claim", "group", "shared"} {
 			synctest.Test(t, func(t *testing.T) {
 				option := map[string]exec.Option{
@@ -84,7 +85,7 @@ func TestE19ABusyLaneHoldsNothing(t *testing.T) {
 				}[what]
 				var g gauge
 				edit := work{tool: "edit", class: plan.Writes("a"), body: g.count(takes(time.Second))}
-				if waits {
+				if stage == "waits" {
 					go inLane(t.Context(), []work{edit}, option)
 					synctest.Wait()
 				}
@@ -93,6 +94,9 @@ func TestE19ABusyLaneHoldsNothing(t *testing.T) {
 				jobs[0].takes, jobs[0].commit = time.Millisecond, takes(time.Hour)
 				jobs[1].tool = edit.tool
 				jobs[1].run = func(ctx context.Context) exec.Outcome { return exec.Outcome{Err: edit.body(ctx)} }
+				if stage == "is prepared" {
+					jobs[1].prepare = func(ctx context.Context) (exec.Decision, error) { return exec.Proceed, sleep(ctx, time.Second) }
+				}
 				busy := submit(t, t.Context(), jobs, option)
 
 				// The second of these still runs when the busy lane goes on.

@@ -91,13 +91,15 @@ func TestE3RecordCommitThenStartTheNext(t *testing.T) {
 // Call 0 returns while call 1 is being prepared. Its commit can change call 1, and comes first.
 func TestE3CommitDuringPrepareComesBeforeTheStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		jobs := newJournal().jobs(plan.Free(), plan.Free())
+		j := newJournal()
+		jobs := j.jobs(plan.Free(), plan.Free())
 		jobs[0].takes = time.Second
 		committed := false
 		jobs[0].commit = func(context.Context) error { committed = true; return nil }
 		jobs[1].prepare = func(context.Context) (exec.Decision, error) { time.Sleep(2 * time.Second); return exec.Proceed, nil }
 		jobs[1].run = func(context.Context) exec.Outcome { assert.True(t, committed); return exec.Outcome{} }
 		require.NoError(t, wait(submit(t, t.Context(), jobs)))
+		assert.Equal(t, []string{"0s prepare 0", "0s prepare 1", "2s commit 0", "2s prepare 1", "4s commit 1"}, j.of("prepare", "commit"))
 	})
 }
 

@@ -67,6 +67,26 @@ func TestE14TimelineAfterAChange(t *testing.T) {
 	})
 }
 
+// In the rolling pool, call 4 first waits for the others to start. If call 3 starts with new claims,
+// call 1 still waits for its approval.
+func TestE14AStartChangesOnlyTheWaitsThatItEnds(t *testing.T) {
+	for _, changes := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			j, timeline := newJournal(), new(exec.Timeline)
+			jobs := j.named("", "", "", "")
+			jobs[0].asks(time.Minute)
+			if changes {
+				jobs[1].prepare = func(context.Context) (exec.Decision, error) {
+					jobs[2].class = plan.Reads("a")
+					return exec.Proceed, nil
+				}
+			}
+			require.NoError(t, wait(submit(t, t.Context(), jobs, exec.Limit(2), exec.Observe(timeline.Add), exec.Admit(plan.NewRolling))))
+			assert.Equal(t, [][]string{{"1m0s for its approval"}, nil, nil, {"1s for a permit"}}, waits(timeline.Spans()))
+		})
+	}
+}
+
 // Call 1 runs alone. Then two calls run at a time.
 func TestE14TimelineAtTheLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -91,10 +111,15 @@ func TestE14ACallWaitsForAnExclusiveOneAndThenForItsGroup(t *testing.T) {
 		var timeline exec.Timeline
 		searches := semaphore.NewWeighted(1)
 		require.True(t, searches.TryAcquire(1))
-		time.AfterFunc(time.Minute, func() { searches.Release(1) })
+		snapshot := make(chan []exec.Span, 1)
+		time.AfterFunc(time.Minute, func() {
+			snapshot <- timeline.Spans()
+			searches.Release(1)
+		})
 		message := []work{{body: takes(time.Second)}, {tool: "search", class: plan.Free(), body: takes(0)}}
 		errs := w(t.Context(), message, exec.Group(searches, "search"), exec.Observe(timeline.Add))
 		require.NoError(t, errors.Join(errs...))
 		assert.Equal(t, [][]string{nil, {"1s for call 1 (exclusive)", "59s for a permit"}}, waits(timeline.Spans()))
+		assert.Zero(t, (<-snapshot)[1].Waits[1].To, "the call was still waiting then")
 	})
 }
