@@ -338,6 +338,11 @@ func TestStrictNestingRefusesUncoveredClaimsWithoutADomain(t *testing.T) {
 	bothWays(t, func(t *testing.T, w way) {
 		parent := work{class: plan.Writes("task"), body: calling(w, work{class: plan.Writes("k"), body: takes(0)})}
 		assert.ErrorIs(t, w.one(t.Context(), parent, exec.StrictNesting()), exec.ErrUncovered)
+
+		parent.body = func(ctx context.Context) error {
+			return w.one(ctx, work{class: plan.Writes("k"), body: takes(0)}, exec.StrictNesting())
+		}
+		assert.ErrorIs(t, w.one(t.Context(), parent), exec.ErrUncovered, "only the nested call has the option")
 	})
 }
 
@@ -400,5 +405,7 @@ func TestAnotherDomainBelowClaimsIsRefusedAtAnyDepth(t *testing.T) {
 		}
 		err = w.one(t.Context(), edit, exec.In(exec.NewDomain()))
 		assert.ErrorIs(t, err, exec.ErrOption, "even a gate accepts only a domain from NewDomain")
+		edit.class = subAgent
+		assert.NoError(t, w.one(t.Context(), edit, exec.In(exec.NewDomain())), "it holds no claims")
 	})
 }

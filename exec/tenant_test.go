@@ -78,6 +78,9 @@ func TestE18InnerCallsStayInTheirTenant(t *testing.T) {
 		}
 		crosses := work{body: func(ctx context.Context) error { return w.one(as(ctx, "b"), work{}) }}
 		assert.ErrorIs(t, w.one(as(t.Context(), "a"), crosses, domain, byTenant), exec.ErrUncovered)
+
+		forAll := work{body: func(ctx context.Context) error { return w.one(as(ctx, "b"), work{body: takes(0)}, byTenant) }}
+		assert.NoError(t, w.one(t.Context(), forAll, domain), "a call without a tenant can make calls for one")
 	})
 }
 
