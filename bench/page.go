@@ -12,11 +12,14 @@ import (
 
 // Timelines returns drawings of the example: as recorded, in the rolling pool, and keyed. There is
 // only the first for the calls of a program, and if the others would be guesses: see [Waits]. There
-// are none if the log has no times.
+// are none if the log has no times, or if the calls took more than a day.
 func (f Finding) Timelines() []timeline.Timeline {
 	all := []timeline.Timeline{{Title: "As recorded", Color: "recorded"}, {Title: "Rolling pool", Color: "rolling"}, {Title: "keywave, keyed", Color: "keyed"}}
 	if f.isInProgram() || hasGuess(f.Example) {
 		all = all[:1]
+	}
+	if f.isInProgram() { // without an order, no arrow marks the mistake
+		all[0].Color = "early"
 	}
 	var length time.Duration
 	for _, c := range f.Example {
@@ -29,7 +32,8 @@ func (f Finding) Timelines() []timeline.Timeline {
 	for i := range all {
 		all[i].Length = length
 	}
-	if length == 0 {
+	const tooLong = 24 * time.Hour // a damaged time would overflow in the drawing
+	if length == 0 || length > tooLong {
 		return nil
 	}
 	return all

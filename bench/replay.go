@@ -57,8 +57,8 @@ type Report struct {
 	// is two calls from the first place, with their arguments as the detail.
 	Conflicts []Finding `json:"conflicts,omitempty"`
 
-	// NoRule has the sorted names of the tools that have no rule. Their calls count as running alone,
-	// and are not checked within programs.
+	// NoRule has the sorted names of the tools that have no rule. Their calls are not checked. They
+	// count as running alone, except as [Waits] describes.
 	NoRule []string `json:"noRule,omitempty"`
 
 	// Faster are messages whose results keyed would have had clearly earlier.

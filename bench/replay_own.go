@@ -23,6 +23,8 @@ type ruling struct {
 	hint         string    // for the user, if class is exclusive
 }
 
+const emptyRuleHint = ` (its rule is empty: if it uses nothing, write "free": true)`
+
 // rulingOf ignores the rule "*", and makes no guess from the end of a name.
 func (t *recordedTools) rulingOf(m *transcript.Message, c *transcript.Call) ruling {
 	_, isNamed := t.declared[c.Name]
@@ -49,7 +51,7 @@ func (t *recordedTools) rulingOf(m *transcript.Message, c *transcript.Call) ruli
 		return ruling{hint: fmt.Sprintf(" (its rule does not fit: %.100s)", err)}
 	}
 	if class.Exclusive() {
-		return ruling{hint: ` (its rule is empty: if it uses nothing, write "free": true)`}
+		return ruling{hint: emptyRuleHint}
 	}
 	r.class = class
 	return r
@@ -69,7 +71,7 @@ func mayHaveOwnData(a, b ruling) bool {
 // checkClaims compares the user's rules with the calls that keywave ran together or in reversed
 // order. It describes the first two that conflict, and returns the tools that the rules cannot judge.
 //
-// Calls that conflict get the classification of their rules back, which [trustOverlaps] has
+// Calls that conflict get the classification of their rules back, which trustOverlaps has
 // replaced, so that the simulation keeps them apart.
 func (t *recordedTools) checkClaims(m *transcript.Message, calls []Call) (v verdict) {
 	rulings := make([]ruling, len(calls))
@@ -99,7 +101,6 @@ func (t *recordedTools) checkClaims(m *transcript.Message, calls []Call) (v verd
 			}
 			if conflict && !isAmbiguous {
 				calls[j].class, calls[i].class = a.class, b.class
-				calls[j].isGuessed, calls[i].isGuessed = false, false
 				v.note(what, before, c, claim)
 			}
 		}
@@ -120,45 +121,4 @@ func withName(list []string, name string) []string {
 		return list
 	}
 	return append(list, name)
-}
-
-// trustOverlaps corrects the guesses about calls that keywave ran together. It had classified them
-// with the real tools and files, and found no conflict.
-func trustOverlaps(m *transcript.Message, calls []Call) {
-	for i := range calls {
-		for j := range i {
-			if !ranTogether(m.Calls[j], m.Calls[i]) {
-				continue
-			}
-			if calls[j].class.Exclusive() {
-				calls[j].setFree()
-			}
-			if plan.Conflict(calls[j].class, calls[i].class) {
-				calls[i].setFree()
-			}
-		}
-	}
-}
-
-// setFree lets a call conflict with nothing. The rolling pool then takes it for a read. That is no
-// guess for the shell, which keywave lets overlap only to read.
-func (c *Call) setFree() {
-	mayWrite := !onlyReads(c.class) && !shells.MatchString(c.Name)
-	c.isGuessed = c.isGuessed || mayWrite
-	c.class = plan.Free()
-}
-
-// hasGuess reports whether the simulated times of a message rest on a guess.
-func hasGuess(calls []Call) bool {
-	return slices.ContainsFunc(calls, func(c Call) bool { return c.isGuessed })
-}
-
-// noteGuessed remembers which tools of such a message need a rule. That includes those that have
-// overlapped nothing: they count as writes, which is a guess too.
-func (r *Report) noteGuessed(calls []Call) {
-	for _, c := range calls {
-		if c.isGuessed || c.unfit != nil {
-			r.guessedTools = withName(r.guessedTools, withReason(c.Name, c.unfit))
-		}
-	}
 }

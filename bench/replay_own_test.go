@@ -56,7 +56,7 @@ func TestOnlyTheUsersRulesJudgeCallsThatKeywaveRanTogether(t *testing.T) {
 		switch c.want {
 		case "overlap":
 			assert.Equal(t, []int{1, 1, 0}, counts, c)
-			assert.Regexp(t, "claims too little.*(longer than recorded, because|these tools: other.$)", summary, c)
+			assert.Regexp(t, "claims too little.*(longer than recorded, because|these tools: other, bulk_put.$)", summary, c)
 			assert.NotContains(t, summary, "first-fit", c)
 		case "none":
 			assert.Equal(t, []int{1, 0, 0}, counts, c)
@@ -153,14 +153,46 @@ func TestAGuessedMessageIsDrawnOnlyAsRecorded(t *testing.T) {
 	assert.Len(t, replayOwn(declared, message("1", "put a 0 1", "put a 0 1", "other a 0 1")).Overlaps[0].Timelines(), 1)
 }
 
-func TestKeywavesOwnToolsNeedNoRulesForAComparison(t *testing.T) {
-	m := message("1", "edit - 0 1", "edit - 0 1", "read - 0 1", "shell - 0 1")
-	// The read seems to conflict with the first edit, because the log does not say that case counts.
-	for i, path := range []string{"a", "b", "A"} {
-		m.Calls[i].Arguments = `{"path": "` + path + `"}`
+func TestThePoolRunsKnownWritesAloneEvenIfTheyOverlapped(t *testing.T) {
+	const guess = 0
+	declared := rules.Rules{"format": rules.WritesPath("path"), "status": {Free: true}}
+	for calls, pool := range map[string]time.Duration{
+		"edit a,edit b,read A,shell -":   3 * time.Second, // the log does not say that case counts
+		"glob .,write a":                 2 * time.Second,
+		"write a,write A,write b":        3 * time.Second,
+		"write a,format a":               2 * time.Second,
+		"s__write_file a,s__edit_file A": 2 * time.Second,
+		"set_status a,read b":            guess,
+		"read b,mark_read_file a":        guess,
+		"bash a,read b":                  guess,
+	} {
+		timed := strings.ReplaceAll(calls, ",", " 0 1,") + " 0 1"
+		m := message("1", strings.Split(timed, ",")...)
+		for _, c := range m.Calls {
+			c.Arguments = strings.Replace(c.Arguments, "filePath", "path", 1)
+		}
+		r := replayOwn(declared, m)
+		last := r.Summary()[len(r.Summary())-1]
+		if pool == guess {
+			assert.Contains(t, last, "cannot be compared", calls)
+			continue
+		}
+		assert.Equal(t, []time.Duration{pool, time.Second}, []time.Duration{r.Waits.Rolling, r.Waits.Keyed}, calls)
+		assert.Equal(t, "So keyed beats the rolling pool, but is not noticeably faster than what was recorded.", last, calls)
 	}
-	r := replayOwn(nil, m)
-	assert.Equal(t, 3*time.Second, r.Waits.Rolling)
-	assert.Equal(t, "So keyed beats the rolling pool, but is not noticeably faster than what was recorded.",
-		r.Summary()[len(r.Summary())-1])
+}
+
+func TestTheRuleForAllToolsCountsUnlessTheLogContradictsIt(t *testing.T) {
+	r := replayOwn(rules.Rules{"*": writesBin}, message("1", "put a 0 1", "put b 0 1"))
+	assert.Equal(t, time.Second, r.Waits.Waves)
+}
+
+func TestAReversedOrderHidesNoOverlap(t *testing.T) {
+	for _, calls := range [][]string{
+		{"put a 1 2", "put a 0 1", "put b 0 1", "put b 0 1"},
+		{"put b 0 1", "put b 0 1", "put a 1 2", "put a 0 1"},
+	} {
+		r := replayOwn(rules.Rules{"put": writesBin}, message("1", calls...))
+		assert.Regexp(t, `^Conflicting calls overlapped in 1 message\.`, r.Summary()[0], calls)
+	}
 }

@@ -10,17 +10,20 @@ import (
 )
 
 // addPrograms counts the programs of Codex in a message, and looks for an overlap of their MCP calls.
-// A message has at most one finding, so it takes the verdict on the message's own calls.
+// If the calls outside the programs already have a mistake, it adds none, so that the message counts
+// only once.
 func (r *Report) addPrograms(m *transcript.Message, tools *recordedTools, outside verdict, keep int) {
 	r.countPrograms(m)
 	var known []programCall
 	for _, c := range m.InPrograms {
 		class, unfit := tools.classify(m, c)
-		if unfit != nil {
+		switch {
+		case unfit != nil:
 			r.noteWithoutRule([]Call{{Name: c.Name, unfit: unfit}}, keep)
 			r.uncheckedMCPTools = withName(r.uncheckedMCPTools, withReason(c.Name, unfit))
-		}
-		if hasRun(c) && !class.Exclusive() {
+		case class.Exclusive():
+			r.uncheckedMCPTools = withName(r.uncheckedMCPTools, c.Name+emptyRuleHint)
+		case hasRun(c):
 			known = append(known, programCall{c, class})
 		}
 	}
@@ -34,12 +37,13 @@ func (r *Report) addPrograms(m *transcript.Message, tools *recordedTools, outsid
 	r.addMistake(m, exampleOf(a, b), v, keep)
 }
 
+// isProgram goes by the name of the tool, because the text of a program need not show its calls.
+func isProgram(agent, tool string) bool { return agent == "codex" && tool == "exec" }
+
 func (r *Report) countPrograms(m *transcript.Message) {
 	mcpCallsInText := 0
 	for _, c := range m.Calls {
-		// A program can call tools in ways that its text does not show.
-		isProgram := len(c.Made) > 0 || (m.Agent == "codex" && c.Name == "exec")
-		if isProgram {
+		if len(c.Made) > 0 || isProgram(m.Agent, c.Name) {
 			r.Programs++
 		}
 		for _, tool := range c.Made {

@@ -81,7 +81,7 @@ func TestEditsThatAProgramHasLostAreFound(t *testing.T) {
 	assert.Equal(t, []string{"testdata/codex_lost_in_program.jsonl:2"}, f.Places)
 
 	page := pageOf(t, r)
-	assert.Regexp(t, "(?s)does not say in which order.*As recorded.*a.txt", page)
+	assert.Regexp(t, "(?s)does not say in which order.*timeline early.*As recorded.*a.txt", page)
 	assert.NotRegexp(t, "in this order|too early|Rolling pool", page)
 }
 
@@ -122,9 +122,44 @@ func TestAWaitForAnApprovalIsNeitherAGainNorAnOverlap(t *testing.T) {
 	assert.Equal(t, 6*time.Second, inTurn.Waits.Keyed)
 
 	together := Replay(readCodex(t, append(calls, editItem("a", 0, 3000, 200), editItem("b", 0, 3100, 200))...), 8)
-	assert.Contains(t, strings.Join(together.Summary(), " "), "includes its wait for an approval")
+	assert.Regexp(t, `longer than recorded\. The simulation counts each wait`, strings.Join(together.Summary(), " "))
 	second := together.Overlaps[0].Example[1]
 	assert.Equal(t, Span{2900 * time.Millisecond, 3100 * time.Millisecond}, second.Recorded)
+
+	unasked := Replay(readCodex(t, append(calls, editItem("a", 0, 3000, 3000), editItem("b", 0, 3000, 3000))...), 8)
+	assert.Regexp(t, `The agent did not\.$`, strings.Join(unasked.Summary(), " "))
+
+	calls[1] = strings.Replace(calls[1], `"path":"a"`, `"path":"b"`, 1)
+	twoFiles := Replay(readCodex(t, append(calls, editItem("a", 0, 3000, 200), editItem("b", 0, 4000, 4000))...), 8)
+	assert.NotRegexp(t, "beats|longer than", strings.Join(twoFiles.Summary(), " "))
+}
+
+func TestOnlyTheDurationOfAnMCPCallMovesItsStart(t *testing.T) {
+	for _, members := range []string{
+		`"type":"McpToolCall"`,
+		`"type":"McpToolCall","status":"completed","duration":"0.3s"`,
+		`"type":"McpToolCall","duration":{"secs":-1}`,
+		`"type":"CommandExecution","duration":{"nanos":1000}`,
+	} {
+		messages := readCodex(t, directEdit("a"), directEdit("b"), item("a", 0, 300, members), item("b", 0, 310, members))
+		assert.Len(t, Replay(messages, 8).Overlaps, 1, members)
+	}
+}
+
+func TestADamagedTimeInAProgramIsNotDrawn(t *testing.T) {
+	const far = 1 << 30 // 12 days
+	r := Replay(readCodex(t, editsInALoop, editItem("exec-a", 0, far, far), editItem("exec-b", 0, far, far)), 8)
+	assert.Contains(t, pageOf(t, r), "no times that can be drawn")
+}
+
+func TestNoRuleMakesAProgramFaster(t *testing.T) {
+	messages := readCodex(t, editsInALoop, directEdit("a"), editItem("a", 0, 300, 300),
+		codexRecord(900, `"type":"custom_tool_call_output","call_id":"p"`))
+	r := ReplayWith(slices.Values(messages), 8, 0, rules.Rules{"*": {Free: true}})
+	assert.Equal(t, r.Waits.Rolling, r.Waits.Keyed)
+	assert.Equal(t, 1, r.Programs)
+	assert.Empty(t, Replay(messages, 8).NoRule)
+	assert.Zero(t, Replay([]*transcript.Message{message("1", "exec a 0 1")}, 8).Programs, "of another agent")
 }
 
 func TestAProgramIsNeverCleared(t *testing.T) {
@@ -162,6 +197,10 @@ func TestTheToolsOfProgramsAreCheckedOnceTheyHaveRules(t *testing.T) {
 	assert.Equal(t, []string{"mcp__my_fs__cancel_order"}, r.NoRule)
 	assert.Contains(t, strings.Join(r.Summary(), " "), "no rule fits them: mcp__my_fs__cancel_order, "+
 		"mcp__my_fs__ship_order (its rule does not fit: the argument id is missing).")
+
+	declared["ship_order"] = rules.Rule{}
+	r = ReplayWith(slices.Values(messages), 8, 0, declared)
+	assert.Contains(t, strings.Join(r.Summary(), " "), "mcp__my_fs__ship_order (its rule is empty")
 
 	declared["ship_order"] = rules.WritesKey("orders", "path")
 	declared["mcp__my_fs__cancel_order"] = rules.ReadsKey("orders", "")
@@ -215,9 +254,10 @@ func TestNoOverlapInAProgramIsMissed(t *testing.T) {
 	})
 }
 
-func TestAnInstantCallHidesNoOverlap(t *testing.T) {
+func TestAnInstantOrRefusedCallHidesNoOverlap(t *testing.T) {
 	long, instant, late := editItem("exec-a", 20, 90, 70), editItem("exec-b", 20, 20, 0.1), editItem("exec-c", 50, 60, 10)
-	assert.Len(t, Replay(readCodex(t, editsInALoop, long, instant, late), 8).Overlaps, 1)
+	refused := editItem("exec-d", 20, 30, 0)
+	assert.Len(t, Replay(readCodex(t, editsInALoop, long, instant, refused, late), 8).Overlaps, 1)
 }
 
 // BenchmarkProgram reports how many times as long a program of 10,000 calls takes as one of 1,000.

@@ -56,7 +56,7 @@ func (t *recordedTools) calls(m *transcript.Message) ([]Call, verdict) {
 	}
 	var v verdict
 	if m.Agent == ofKeywave {
-		trustOverlaps(m, calls)
+		t.trustOverlaps(m, calls)
 		v = t.checkClaims(m, calls)
 	} else {
 		v = overlaps(m, calls)
@@ -102,7 +102,7 @@ func (t *recordedTools) find(agent, name string) (rules.Rule, bool) {
 	if rule, found := builtIn.Find(name); found {
 		return rule, true
 	}
-	if elsewhere.MatchString(name) {
+	if elsewhere.MatchString(name) || isProgram(agent, name) { // no rule can say what these use
 		return rules.Rule{}, true
 	}
 	if rule, found := t.findDeclared(name); found {

@@ -63,9 +63,9 @@ func (r *Report) Summary() []string {
 func (r *Report) headline() string {
 	switch {
 	case r.Several > 0 && len(r.Overlaps) > 0:
-		return r.mistakes() + " " + r.outsidePrograms(r.verdictOnMessages())
+		return r.mistakes() + " " + r.verdictOnMessages()
 	case r.Several > 0:
-		return r.outsidePrograms(r.verdictOnMessages())
+		return r.verdictOnMessages()
 	case len(r.Overlaps) > 0:
 		return r.mistakes()
 	case r.Programs > 0:
@@ -101,28 +101,24 @@ func (r *Report) wrongMessages() (n int) {
 // [Report.mistakes].
 func (r *Report) verdictOnMessages() string {
 	scope := fmt.Sprintf("The logs have enough detail for %d of %s with several calls.", r.Judged, count(r.Several, "message"))
+	verdict := "No overlap of calls that conflict was found. " + scope
 	switch {
 	case r.wrongMessages() > r.inPrograms:
-		return scope
+		verdict = scope
 	case r.NoStart == r.Several && r.EquallyLong:
 		return fmt.Sprintf("Found %s with tool calls, %d of them with several.", count(r.Messages, "message"), r.Several)
 	case r.NoStart == r.Several:
-		return "The logs do not say when calls started, so they cannot show whether conflicting calls overlapped."
+		verdict = "The logs do not say when calls started, so they cannot show whether conflicting calls overlapped."
 	case r.Judged == 0:
-		return "The logs do not show whether conflicting calls overlapped."
+		verdict = "The logs do not show whether conflicting calls overlapped."
 	case r.Unchecked > 0: // those that could be judged may be just the ones whose calls ran one by one
-		return fmt.Sprintf("The logs do not show whether conflicting calls overlapped in %d of %s with several calls. "+
+		verdict = fmt.Sprintf("The logs do not show whether conflicting calls overlapped in %d of %s with several calls. "+
 			"In the rest, they did not.", r.Several-r.Judged, count(r.Several, "message"))
 	}
-	return "No overlap of calls that conflict was found. " + scope
-}
-
-// outsidePrograms keeps a verdict from seeming to clear the calls that programs have made.
-func (r *Report) outsidePrograms(verdict string) string {
-	if r.Programs == 0 {
-		return verdict
+	if r.Programs > 0 { // or it would seem to clear their calls too
+		return "Outside programs, " + strings.ToLower(verdict[:1]) + verdict[1:]
 	}
-	return "Outside programs, " + strings.ToLower(verdict[:1]) + verdict[1:]
+	return verdict
 }
 
 // programSummary says what is known about the programs of Codex.
@@ -131,8 +127,9 @@ func (r *Report) programSummary() (all []string) {
 		all = append(all, fmt.Sprintf("%s of Codex made %s.", count(r.Programs, "program"), count(r.ProgramCalls, "call")))
 	}
 	if r.Programs > 0 {
-		all = append(all, "Within programs, replay can only find overlaps of MCP calls, and it estimates no gain. "+
-			"The rest is unchecked: commands, patches, the order of calls, and calls that the log has no times for.")
+		all = append(all, "For programs, replay only looks for MCP calls that overlapped each other, and estimates no gain. "+
+			"The rest is unchecked: commands, patches, the order of calls, calls without times, "+
+			"and overlaps with calls outside the program.")
 	}
 	if len(r.uncheckedMCPTools) > 0 {
 		all = append(all, fmt.Sprintf("These MCP tools of programs are unchecked too, because no rule fits them: %s. "+
@@ -158,6 +155,9 @@ func (r *Report) comparison() []string {
 	if remark := r.remarkOnGain(); remark != "" {
 		all = append(all, remark)
 	}
+	if r.countsApproval {
+		all = append(all, "The simulation counts each wait for an approval as part of its call, so its times can be too long.")
+	}
 	if len(r.unknown) > 0 {
 		all = append(all, r.askForRules())
 	}
@@ -172,16 +172,15 @@ func (r *Report) remarkOnGain() string {
 	noticeable := max(clearly, (w.Recorded+w.Single)/100)
 	switch {
 	case isLonger && r.claimsDisagree:
-		return "That is longer than recorded, because these schedulers keep apart the calls that conflict by your rules."
-	case isLonger && r.countsApproval:
-		return "That is longer than recorded. These schedulers keep apart all calls that may conflict, " +
-			"and the time of a call includes its wait for an approval."
+		return "These times are longer than recorded, because the schedulers keep apart the calls that conflict by your rules."
+	case isLonger && r.countsApproval: // the agent may have kept the calls apart too
+		return "These times are longer than recorded."
 	case isLonger:
-		return "That is longer than recorded: these schedulers keep apart all calls that may conflict, " +
-			"including unknown tools and commands that may write, and the agent did not."
+		return "These times are longer than recorded, because the schedulers keep apart all calls that may conflict, " +
+			"including unknown tools and commands that may write. The agent did not."
 	case saved >= noticeable || len(r.unknown) > 0:
 		return ""
-	case w.Rolling-w.Keyed >= noticeable:
+	case w.Rolling-w.Keyed >= noticeable && !r.countsApproval:
 		return "So keyed beats the rolling pool, but is not noticeably faster than what was recorded."
 	}
 	return "That is no gain that you would notice."

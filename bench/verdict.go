@@ -20,7 +20,7 @@ const (
 
 // A verdict says whether the conflicting calls of a message were kept apart.
 type verdict struct {
-	mistake mistake // of the first two calls that were not; empty if there are none
+	mistake mistake // of two calls that were not; empty if there are none
 	finding string  // describes those calls
 
 	isUnclear  bool     // an exclusive call ran beside another
@@ -28,9 +28,11 @@ type verdict struct {
 	lacksTimes bool     // the log does not say when each call ran
 }
 
-// note records a mistake, unless the verdict has one.
+// note records the first overlap, or else the first reversed order. The first-fit admission causes
+// the latter by design, so it must not hide an overlap.
 func (v *verdict) note(what mistake, a, b *transcript.Call, claim plan.Claim) {
-	if v.mistake == "" {
+	isWorse := v.mistake == ranReversed && what == overlapped
+	if v.mistake == "" || isWorse {
 		v.mistake = what
 		v.finding = fmt.Sprintf("%s and %s %s, although they share %s", a.Name, b.Name, what, resource(claim))
 	}

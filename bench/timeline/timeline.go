@@ -16,7 +16,7 @@ import (
 // A Timeline shows calls in their order, each in its own row.
 type Timeline struct {
 	Title  string
-	Color  string        // keyed, rolling or recorded
+	Color  string        // keyed, rolling or recorded; early is that of a mistake
 	Length time.Duration // of the time axis. Timelines that are compared have the same. 0: until the last call has ended
 	Calls  []Call
 }

@@ -13,9 +13,9 @@ type codexItem struct {
 	ID, Type string
 
 	// These are read only for MCP calls.
-	Server, Tool string
-	Arguments    json.RawMessage
-	Duration     *codexDuration // without the wait for an approval
+	Server, Tool, Status string
+	Arguments            json.RawMessage
+	Duration             *codexDuration // without the wait for an approval
 }
 
 type codexDuration struct{ Secs, Nanos int64 }
@@ -57,9 +57,13 @@ func (r *reader) completed(it codexItem, started, ended time.Time) {
 	if c.Ended.IsZero() || ended.Before(c.Ended) {
 		c.Ended = ended
 	}
-	if it.isMCPCall() && it.Duration != nil {
-		atServer := it.Duration.value()
-		c.Refused = atServer == 0
+	if !it.isMCPCall() || it.Duration == nil {
+		return
+	}
+	// A duration that cannot be read is 0 too, and must not hide a call that has run.
+	atServer := it.Duration.value()
+	c.Refused = atServer == 0 && it.Status != "completed"
+	if atServer > 0 || c.Refused {
 		// Start and end are rounded to milliseconds, so the duration can exceed their distance.
 		c.Waited = max(0, ended.Sub(started)-atServer)
 	}

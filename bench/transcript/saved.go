@@ -40,7 +40,9 @@ type saved struct {
 
 var (
 	finishReason = regexp.MustCompile(`"finish_?[rR]eason"\s*:\s*"`)
-	callItem     = regexp.MustCompile(`"type"\s*:\s*"\w+_call"`)
+
+	// otherCall finds the calls of the Responses API that a host must answer, besides functions.
+	otherCall = regexp.MustCompile(`"type"\s*:\s*"(custom_tool|apply_patch|computer|(local_)?shell|tool_search)_call"`)
 
 	errStream = errors.New("it has pieces of messages, as a stream sends them: save whole responses")
 	errOwed   = errors.New("it has function_call items without their outputs, so it does not show " +
@@ -238,9 +240,8 @@ func (s *saved) parse(response []byte, line int) *Message {
 	return m
 }
 
-// mayHaveCalls also knows the calls that are not those of functions, such as a custom_tool_call.
 func mayHaveCalls(response []byte) bool {
-	return callLike.Match(response) || callItem.Match(response)
+	return callLike.Match(response) || otherCall.Match(response)
 }
 
 // oneSpelling returns the same text for all copies of some arguments, which SDKs encode again.

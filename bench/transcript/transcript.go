@@ -54,9 +54,11 @@ type Call struct {
 	Started time.Time // its body began
 	Ended   time.Time // its result was there
 
-	// Codex logs the start of an MCP call before it asks for an approval. Waited is the time from
-	// Started until the call went to its server, and Refused says that it never did.
-	Waited  time.Duration
+	// Waited is the time from Started until an MCP call of Codex went to its server. Codex logs the
+	// start before it asks for an approval.
+	Waited time.Duration
+
+	// Refused says that such a call never went to its server.
 	Refused bool
 
 	// Made are the tools that the call has called itself, if it is a program of Codex.

@@ -94,6 +94,10 @@ func TestReplaySaysHowToConvertAFormThatItCannotRead(t *testing.T) {
 		assert.Regexp(t, "other.json: .*the file is left out", out, name)
 		assert.Contains(t, out, howToConvert, name)
 	}
+	for _, name := range []string{"agent-a1.json", "other.meta.json"} {
+		_, err := replayFiles(t, map[string]string{name: `{"toolUseId":"a"}`})
+		assert.ErrorContains(t, err, "the file is left out", name)
+	}
 	assert.Contains(t, howToConvert+"\n", converted("get_order 7"))
 }
 
@@ -102,6 +106,7 @@ func TestReplayPassesOverFilesWithoutCalls(t *testing.T) {
 		"a.jsonl":      converted("get 1, get 2"),
 		"package.json": `{"name":"tool-call","parallel_tool_calls":true,"ToolCalls":[],"ToolCallID":""}`,
 		"scores.jsonl": `{"type":"session.auto_mode_resolved","data":{"scores":{"tool_use": 0.5,"toolCalls":-1}}}`,
+		"failed.json":  `{"status":"failed","output":[{"type":"web_search_call"}]}`,
 
 		"agent-a1.meta.json": `{"agentType":"general-purpose","toolUseId":"toolu_01"}`,
 	})
