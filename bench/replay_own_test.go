@@ -187,12 +187,15 @@ func TestTheRuleForAllToolsCountsUnlessTheLogContradictsIt(t *testing.T) {
 	assert.Equal(t, time.Second, r.Waits.Waves)
 }
 
-func TestAReversedOrderHidesNoOverlap(t *testing.T) {
-	for _, calls := range [][]string{
-		{"put a 1 2", "put a 0 1", "put b 0 1", "put b 0 1"},
-		{"put b 0 1", "put b 0 1", "put a 1 2", "put a 0 1"},
+func TestAFindingNamesTheFirstOverlapBeforeAnyReversedOrder(t *testing.T) {
+	for calls, want := range map[string]string{
+		"p a 1 2,p a 0 1,q b 0 1,q b 0 1": "q and q overlapped",
+		"p a 0 1,p a 0 1,q b 1 2,q b 0 1": "p and p overlapped",
+		"p a 0 1,p a 0 1,q b 0 1,q b 0 1": "p and p overlapped",
+		"p a 1 2,p a 0 1,q b 1 2,q b 0 1": "p and p ran in reversed order",
 	} {
-		r := replayOwn(rules.Rules{"put": writesBin}, message("1", calls...))
-		assert.Regexp(t, `^Conflicting calls overlapped in 1 message\.`, r.Summary()[0], calls)
+		r := replayOwn(rules.Rules{"p": writesBin, "q": writesBin}, message("1", strings.Split(calls, ",")...))
+		require.Len(t, r.Overlaps, 1, calls)
+		assert.Contains(t, r.Overlaps[0].Text, want, calls)
 	}
 }

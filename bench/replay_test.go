@@ -54,6 +54,7 @@ func TestOverlappingEditsAreFound(t *testing.T) {
 	assert.Equal(t, []string{"3:7", "4:7"}, f.Places)
 	assert.Len(t, f.Example, 3, "the message with the most conflicts")
 	assert.Equal(t, "4:7", f.ExamplePlace())
+	assert.Empty(t, Finding{}.ExamplePlace())
 	assert.Equal(t, []int{0, 1}, f.Example[2].After)
 	assert.Equal(t, 1, r.Unclear)
 	assert.Equal(t, "Conflicting calls overlapped in 2 messages. The logs have enough detail for 4 of 5 messages with several calls.", r.Summary()[0])
@@ -94,6 +95,7 @@ func TestWavesAreTimedOnlyIfAllCallsOfEachMessageArrivedAtOnce(t *testing.T) {
 	whole := atOnce(message("1", "edit a 0 3", "edit b 3 4", "edit b 4 7"))
 	r := Replay([]*transcript.Message{whole}, 8)
 	assert.Regexp(t, `pool.* 7s .*keyed scheduler.* 4s\. Its default scheduler, waves, would have taken 6s\.$`, r.Summary()[2])
+	assert.Len(t, r.Summary(), 3, "a gain needs no remark")
 	assert.Contains(t, pageOf(t, r), "<b>keywave, keyed</b>")
 
 	r = Replay([]*transcript.Message{message("2", "edit a 0 1", "edit b 1 2"), whole}, 8)
@@ -134,6 +136,7 @@ func TestCopiesCountOnce(t *testing.T) {
 	r := Replay([]*transcript.Message{one, two, other}, 8)
 	assert.Equal(t, 2, r.Messages)
 	assert.Equal(t, 1, r.Copies)
+	assert.Contains(t, r.Summary()[0], "nothing to run at the same time")
 }
 
 // Claude Code records when a call arrived and when its result was there, and runs edits one by one.
