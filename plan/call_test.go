@@ -84,6 +84,11 @@ func TestP10OverlapNamesTheFirstConflictOfTwoSafeCalls(t *testing.T) {
 			assert.Contains(t, b.Claims, ofB)
 			assert.True(t, plantest.Conflict(only(ofA), only(ofB)))
 		}
+
+		exclusive := plan.Call{Claims: a.Claims}
+		_, _, foundFirst := plan.Overlap(exclusive, a)
+		_, _, foundSecond := plan.Overlap(a, exclusive)
+		assert.False(t, foundFirst || foundSecond, "with the same claims in an exclusive call")
 	})
 }
 
