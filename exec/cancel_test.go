@@ -132,7 +132,8 @@ func TestE5ACommitCanStopACallThatIsReadyToStart(t *testing.T) {
 	for _, stop := range []string{"cancel the lane", "cancel the call", "fail"} {
 		synctest.Test(t, func(t *testing.T) {
 			j, l := newJournal(), submit(t, t.Context(), nil)
-			jobs := j.named("", "")
+			jobs := j.jobs(times(3, plan.Free())...)
+			jobs[0].takes, jobs[2].takes = time.Second, 2*time.Hour // call 2 keeps the lane at work
 			jobs[0].settled = func(ctx context.Context, _ exec.Outcome) error { return sleep(ctx, time.Hour) }
 			jobs[0].commit = func(context.Context) error {
 				switch stop {
@@ -146,7 +147,7 @@ func TestE5ACommitCanStopACallThatIsReadyToStart(t *testing.T) {
 				return nil
 			}
 			jobs[1].asks(time.Minute)
-			_, err := l.Submit(jobs[0], jobs[1])
+			_, err := l.Submit(jobs[0], jobs[1], jobs[2])
 			require.NoError(t, err)
 			assert.Equal(t, stop == "cancel the call", wait(l) == nil, stop)
 			assert.IsType(t, new(exec.NotRunError), j.outcome(1), stop)

@@ -229,6 +229,7 @@ func TestE9APanicNamesTheOptionalMethodOrTheAdmission(t *testing.T) {
 			admission := func() plan.Admission { return noting{plan.NewKeyed(), j} }
 			l := submit(t, t.Context(), nil, exec.Admit(admission), exec.In(exec.NewDomain()))
 			jobs := j.jobs(plan.Writes("a"), plan.Reads("a"), plan.Reads("a"))
+			jobs[0].takes = time.Second
 			jobs[1].asks(time.Second)
 			_, _ = l.Submit(fullJob{jobs[0]}, fullJob{jobs[1]}, fullJob{jobs[2]}) // the lane can have failed
 			err := wait(l)

@@ -190,6 +190,8 @@ func TestE13ACycleThroughAWaitingCallDoesNotDeadlock(t *testing.T) {
 		for _, call := range []work{
 			{tool: "agent", class: subAgent, body: inTurn(takes(time.Second), calling(w, work{class: plan.Writes("b"), body: takes(0)}))},
 			{tool: "agent", class: plan.Writes("a"), body: takes(0)},
+			{class: plan.Free(), body: takes(2 * time.Millisecond)}, // these two leave a gap in the queue
+			{class: plan.Free(), body: takes(time.Millisecond)},
 			{class: plan.Writes("a", "b"), body: takes(0)},
 		} {
 			sessions.Go(func() { assert.NoError(t, w.one(ctx, call, opts...)) })

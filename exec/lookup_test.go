@@ -370,6 +370,22 @@ func TestE20ARunningCallIsNotLookedUpAgain(t *testing.T) {
 	})
 }
 
+// This happens when an earlier call replaces the tool.
+func TestAWaitingJobCanGainALookup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		edit := &workJob{work: work{class: plan.Free(), body: needs(plan.Writes("k"))}}
+		replace := &workJob{work: work{body: func(context.Context) error {
+			edit.lookup = func(context.Context) (plan.Call, error) { return plan.Writes("k"), nil }
+			return nil
+		}}}
+		l := submit(t, t.Context(), nil)
+		_, err := l.Submit(replace, edit)
+		require.NoError(t, err)
+		require.NoError(t, wait(l))
+		assert.NoError(t, edit.err)
+	})
+}
+
 // A lastLookup is a job whose look-up takes a minute when it is repeated.
 type lastLookup struct{ *job }
 

@@ -87,6 +87,18 @@ func TestE14AStartChangesOnlyTheWaitsThatItEnds(t *testing.T) {
 	}
 }
 
+// Call 2 waits for the first wave, which call 4 leaves when it asks for an approval.
+func TestE14ACallIsNotSaidToWaitForTheApprovalOfAnother(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j, timeline := newJournal(), new(exec.Timeline)
+		jobs := j.jobs(plan.Writes("a"), plan.Writes("a"), plan.Free(), plan.Free())
+		jobs[0].takes, jobs[2].takes = time.Second, time.Minute
+		jobs[3].asks(time.Hour)
+		require.NoError(t, wait(submit(t, t.Context(), jobs, exec.Limit(2), exec.Observe(timeline.Add))))
+		assert.Equal(t, []string{"1s for call 1 (write a)", "59s for call 3 (order)"}, waitsOf(timeline.Spans()[1]))
+	})
+}
+
 // Call 1 runs alone. Then two calls run at a time.
 func TestE14TimelineAtTheLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -120,6 +132,8 @@ func TestE14ACallWaitsForAnExclusiveOneAndThenForItsGroup(t *testing.T) {
 		errs := w(t.Context(), message, exec.Group(searches, "search"), exec.Observe(timeline.Add))
 		require.NoError(t, errors.Join(errs...))
 		assert.Equal(t, [][]string{nil, {"1s for call 1 (exclusive)", "59s for a permit"}}, waits(timeline.Spans()))
-		assert.Zero(t, (<-snapshot)[1].Waits[1].To, "the call was still waiting then")
+		assert.Equal(t, time.Now(), timeline.Spans()[1].Started)
+		earlier := <-snapshot
+		assert.Zero(t, earlier[1].Waits[1].To, "the call was still waiting then")
 	})
 }

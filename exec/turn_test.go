@@ -69,6 +69,17 @@ func TestE20OnlyAWriteThatHasRunOutdatesALookup(t *testing.T) {
 	}
 }
 
+func TestE17ASkippedCallWithALookupHoldsBackNoOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGate(t)
+		skipped := g.ReserveContext("cancel", new(shop).cancel("order", nil).lookup)
+		reserve(g, plan.Writes("a"))
+		last := reserve(g, plan.Writes("b"))
+		skipped.Skip()
+		assert.NoError(t, entersSoon(t, last))
+	})
+}
+
 func TestE20ARetryRepeatsItsLookup(t *testing.T) {
 	var key string
 	p := newGate(t).ReserveContext("", func(context.Context) (plan.Call, error) { return plan.Writes(key), nil })
