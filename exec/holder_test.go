@@ -207,6 +207,7 @@ func TestE15AnExclusiveCallOutdatesAFreeOne(t *testing.T) {
 		first.Leave()
 		enter(t, swap) // from here on, the gate tracks single claims
 		g.Reserve("changes", func() plan.Call { return class })
+		g.Reserve("stays the same", plan.Free)
 		last := reserve(g, plan.Writes("target"))
 		class = plan.Reads("target")
 		swap.Leave()
