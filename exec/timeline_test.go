@@ -67,7 +67,7 @@ func TestE14TimelineAfterAChange(t *testing.T) {
 	})
 }
 
-// In the rolling pool, call 4 first waits for the others to start. If call 3 starts with new claims,
+// In the rolling pool, call 4 first waits for the others to start. If call 3 has new claims then,
 // call 1 still waits for its approval.
 func TestE14AStartChangesOnlyTheWaitsThatItEnds(t *testing.T) {
 	for _, changes := range []bool{false, true} {

@@ -42,7 +42,7 @@ func TestE20ASkippedCallCostsNoOtherItsTurn(t *testing.T) {
 	})
 }
 
-// The write gives up its place during the look-up. It matters only whether it has run in that place.
+// The write gives up its place during the look-up. What counts is whether it has run in that place.
 func TestE20OnlyAWriteThatHasRunOutdatesALookup(t *testing.T) {
 	for before, queries := range map[string]int32{"nothing": 1, "hold": 2, "leave": 1} {
 		synctest.Test(t, func(t *testing.T) {
