@@ -232,3 +232,30 @@ func TestE11LimitsHoldWhileCallsRace(t *testing.T) {
 		}
 	})
 }
+
+// The edit waits in a domain that does not say for whom. The other search is below a call that holds
+// no claims, so the edit cannot be waiting for it, and there is no deadlock.
+func TestE11AParentWithoutClaimsIsNotSuspectedOfADeadlock(t *testing.T) {
+	bothWays(t, func(t *testing.T, w way) {
+		for _, inDomain := range []bool{true, false} {
+			domain, group := exec.In(opaque{exec.NewDomain()}), exec.Group(semaphore.NewWeighted(1), "search")
+			var sessions sync.WaitGroup
+			start := func(call work, opts ...exec.Option) {
+				sessions.Go(func() { assert.NoError(t, w.one(t.Context(), call, opts...)) })
+				time.Sleep(time.Second)
+			}
+			var searches gauge
+			edit := work{class: plan.Writes("k"), body: takes(time.Minute)}
+			start(edit, domain)
+			start(work{tool: "search", class: subAgent, body: searches.count(calling(w, edit))}, domain, group)
+			search := calling(w, work{tool: "search", class: subAgent, body: searches.count(takes(0))})
+			if inDomain {
+				start(work{class: subAgent, body: search}, domain, group)
+			} else {
+				start(work{class: plan.Writes("other"), body: search}, group)
+			}
+			sessions.Wait()
+			assert.Equal(t, 1, searches.peak, "in a domain: %t", inDomain)
+		}
+	})
+}

@@ -137,3 +137,16 @@ func TestE14ACallWaitsForAnExclusiveOneAndThenForItsGroup(t *testing.T) {
 		assert.Zero(t, earlier[1].Waits[1].To, "the call was still waiting then")
 	})
 }
+
+// Call 2 is approved while the outcome of call 1 is recorded. It starts after the slow commit.
+func TestE14AnApprovedCallIsNotSaidToWaitForItsApproval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j, timeline := newJournal(), new(exec.Timeline)
+		jobs := j.jobs(plan.Free(), plan.Free())
+		jobs[0].takes, jobs[0].commit = time.Second, takes(time.Hour)
+		jobs[0].settled = func(ctx context.Context, _ exec.Outcome) error { return sleep(ctx, time.Minute) }
+		jobs[1].asks(time.Minute)
+		require.NoError(t, wait(submit(t, t.Context(), jobs, exec.Observe(timeline.Add))))
+		assert.Equal(t, []string{"1m1s for its approval", "1h0m0s for a permit"}, waitsOf(timeline.Spans()[1]))
+	})
+}
