@@ -69,7 +69,7 @@ func mayHaveOwnData(a, b ruling) bool {
 }
 
 // checkClaims compares the user's rules with the calls that keywave ran together or in reversed
-// order. It describes the first two that conflict, and returns the tools that the rules cannot judge.
+// order. It describes two of them that conflict, and returns the tools that the rules cannot judge.
 //
 // Calls that conflict get the classification of their rules back, which trustOverlaps has
 // replaced, so that the simulation keeps them apart.
