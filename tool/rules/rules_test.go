@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/files"
 	"github.com/keywave-go/keywave/tool/internal/ostest"
 	"github.com/keywave-go/keywave/tool/keys"
 	"github.com/keywave-go/keywave/tool/rules"
@@ -157,6 +158,7 @@ func TestAgents(t *testing.T) {
 		{"copilot", "rg", `{"paths": ["a", "b"]}`, "read file/w/a/..., read file/w/b/..."},
 		{"dsh", "read", `{"filePath": "a"}`, "read file/w/a/..."},
 		{"gemini", "replace", `{"file_path": "a"}`, "write file/w/a/..."},
+		{"keywave", "make_directory", `{"path": "a"}`, "write file/w/a/..."},
 		{"opencode", "read", `{"filePath": "a"}`, "read file/w/a/..."},
 		{"pi", "write", `{"path": "a"}`, "write file/w/a/..."},
 	} {
@@ -169,6 +171,21 @@ func TestAgents(t *testing.T) {
 	}
 	_, err := rules.Agent("nobody")
 	assert.Error(t, err)
+}
+
+// A tool without a rule can keep replay from comparing any times of a session.
+func TestEveryFileToolHasARule(t *testing.T) {
+	root, err := keys.OpenRoot(t.TempDir())
+	require.NoError(t, err)
+	defer root.Close()
+	tools, err := files.New(root)
+	require.NoError(t, err)
+	own, err := rules.Agent("keywave")
+	require.NoError(t, err)
+	assert.Len(t, own, len(tools))
+	for _, one := range tools {
+		assert.Contains(t, own, one.Name)
+	}
 }
 
 func TestParseRefuses(t *testing.T) {
