@@ -10,13 +10,19 @@ import (
 	"github.com/keywave-go/keywave/bench/timeline"
 )
 
-// Timelines returns drawings of the example: as recorded, in the rolling pool, and keyed. There is
-// only the first for the calls of a program, and if the others would be guesses: see [Waits]. There
-// are none if the log has no times, or if the calls took more than a day.
+// Timelines returns three drawings of the example: as recorded, in the rolling pool, and keyed. It
+// returns none if the log has no times, or if the calls took more than a day.
+//
+// For the calls of a program, and for times that would be guesses (see [Waits]), the last two
+// drawings have no calls, and their titles end in "not simulated".
 func (f Finding) Timelines() []timeline.Timeline {
 	all := []timeline.Timeline{{Title: "As recorded", Color: "recorded"}, {Title: "Rolling pool", Color: "rolling"}, {Title: "keywave, keyed", Color: "keyed"}}
+	withCalls := len(all)
 	if f.isInProgram() || hasGuess(f.Example) {
-		all = all[:1]
+		withCalls = 1
+	}
+	for i := withCalls; i < len(all); i++ {
+		all[i].Title += ": not simulated"
 	}
 	if f.isInProgram() { // without an order, no arrow marks the mistake
 		all[0].Color = "early"
@@ -24,7 +30,7 @@ func (f Finding) Timelines() []timeline.Timeline {
 	var length time.Duration
 	for _, c := range f.Example {
 		spans := []Span{c.Recorded, c.Rolling, c.Keyed}
-		for i, s := range spans[:len(all)] {
+		for i, s := range spans[:withCalls] {
 			length = max(length, s.End)
 			all[i].Calls = append(all[i].Calls, timeline.Call{Name: c.Name, Detail: c.Detail, Arrived: c.Arrived, Start: s.Start, End: s.End, After: c.After})
 		}

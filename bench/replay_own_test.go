@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/keywave-go/keywave/bench/timeline"
 	"github.com/keywave-go/keywave/bench/transcript"
 	"github.com/keywave-go/keywave/tool/rules"
 )
@@ -150,7 +151,28 @@ func TestNoSimulatedTimeRestsOnAGuess(t *testing.T) {
 func TestAGuessedMessageIsDrawnOnlyAsRecorded(t *testing.T) {
 	declared := rules.Rules{"put": writesBin}
 	assert.Len(t, replayOwn(declared, message("1", "put a 0 1", "put a 0 1")).Overlaps[0].Timelines(), 3)
-	assert.Len(t, replayOwn(declared, message("1", "put a 0 1", "put a 0 1", "other a 0 1")).Overlaps[0].Timelines(), 1)
+	guessed := replayOwn(declared, message("1", "put a 0 1", "put a 0 1", "other a 0 1"))
+	assertOnlyRecorded(t, guessed.Overlaps[0])
+	assert.Equal(t, 1, strings.Count(pageOf(t, guessed), "<figure"))
+}
+
+func assertOnlyRecorded(t *testing.T, f Finding) {
+	t.Helper()
+	all := f.Timelines()
+	require.Len(t, all, 3)
+	assert.Equal(t, "As recorded", all[0].Title)
+	assert.Len(t, all[0].Calls, len(f.Example))
+	for _, empty := range all[1:] {
+		assert.Empty(t, empty.Calls)
+		html, err := empty.HTML()
+		require.NoError(t, err)
+		var svg strings.Builder
+		require.NoError(t, timeline.WriteSVG(&svg, empty))
+		for _, drawing := range []string{string(html), svg.String()} {
+			assert.Contains(t, drawing, ": not simulated")
+			assert.NotRegexp(t, `\dm?s<`, drawing)
+		}
+	}
 }
 
 func TestThePoolRunsKnownWritesAloneEvenIfTheyOverlapped(t *testing.T) {

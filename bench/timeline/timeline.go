@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// A Timeline shows calls in their order, each in its own row.
+// A Timeline shows calls in their order, each in its own row. Without calls, it shows only its title.
 type Timeline struct {
 	Title  string
 	Color  string        // keyed, rolling or recorded; early is that of a mistake
@@ -106,6 +106,9 @@ type tick struct {
 
 func newDrawing(t Timeline, y int) drawing {
 	d := drawing{Timeline: t, Y: y + 24, Height: rowHeight * len(t.Calls)}
+	if len(t.Calls) == 0 { // "0s" would read as a measured time
+		return d
+	}
 	early := 0
 	var end time.Duration
 	for _, c := range t.Calls {
