@@ -61,7 +61,8 @@ type Report struct {
 	// count as running alone, except as [Waits] describes.
 	NoRule []string `json:"noRule,omitempty"`
 
-	// Faster are messages whose results keyed would have had clearly earlier.
+	// Faster are messages whose results keyed would have had clearly earlier. That leaves out the
+	// messages in which an MCP call of Codex waited 100 ms or more, as it does for an approval.
 	Faster []Finding `json:"faster"`
 
 	// Unread says which logs could not be read completely. Replay leaves it to its caller.
@@ -252,11 +253,12 @@ func (r *Report) add(m *transcript.Message, calls []Call, v verdict, limit, keep
 func (r *Report) addTimed(m *transcript.Message, calls []Call, recorded []Span, limit, keep int) {
 	rolling, keyed := simulate(plan.NewRolling(), calls, limit), simulate(plan.NewKeyed(), calls, limit)
 	waves := simulate(plan.NewWaves(), calls, limit)
-	for i, c := range m.Calls {
+	for i := range calls {
 		calls[i].Recorded, calls[i].Rolling, calls[i].Keyed = recorded[i], rolling[i], keyed[i]
 		r.arrivedApart = r.arrivedApart || calls[i].Arrived > 0
-		r.countsApproval = r.countsApproval || c.Waited >= clearly
 	}
+	hasApproval := slices.ContainsFunc(m.Calls, func(c *transcript.Call) bool { return c.Waited >= clearly })
+	r.countsApproval = r.countsApproval || hasApproval
 	r.noteUnknown(calls)
 	r.Waits.Messages++
 	r.Waits.Recorded += wait(calls, recorded)
@@ -265,6 +267,9 @@ func (r *Report) addTimed(m *transcript.Message, calls []Call, recorded []Span, 
 	r.Waits.Waves += wait(calls, waves)
 	if hasGuess(calls) {
 		r.noteGuessed(calls)
+		return
+	}
+	if hasApproval { // the simulation lets these waits overlap, but a person answers one at a time
 		return
 	}
 	saved := wait(calls, recorded) - wait(calls, keyed)

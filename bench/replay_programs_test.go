@@ -80,6 +80,7 @@ func TestEditsThatAProgramHasLostAreFound(t *testing.T) {
 	assert.Equal(t, "mcp__fs__edit_file and mcp__fs__edit_file overlapped within a program, although they share a file", f.Text)
 	assert.Equal(t, []string{"testdata/codex_lost_in_program.jsonl:2"}, f.Places)
 
+	assertOnlyRecorded(t, f)
 	page := pageOf(t, r)
 	assert.Regexp(t, "(?s)does not say in which order.*timeline early.*As recorded.*a.txt", page)
 	assert.NotRegexp(t, "in this order|too early|Rolling pool", page)
@@ -122,12 +123,12 @@ func TestAWaitForAnApprovalIsNeitherAGainNorAnOverlap(t *testing.T) {
 	assert.Equal(t, 6*time.Second, inTurn.Waits.Keyed)
 
 	together := Replay(readCodex(t, append(calls, editItem("a", 0, 3000, 200), editItem("b", 0, 3100, 200))...), 8)
-	assert.Regexp(t, `longer than recorded\. The simulation counts each wait`, strings.Join(together.Summary(), " "))
+	assert.Regexp(t, `longer than recorded\..* The simulation counts each wait`, strings.Join(together.Summary(), " "))
 	second := together.Overlaps[0].Example[1]
 	assert.Equal(t, Span{2900 * time.Millisecond, 3100 * time.Millisecond}, second.Recorded)
 
 	unasked := Replay(readCodex(t, append(calls, editItem("a", 0, 3000, 3000), editItem("b", 0, 3000, 3000))...), 8)
-	assert.Regexp(t, `The agent did not\.$`, strings.Join(unasked.Summary(), " "))
+	assert.Regexp(t, `recorded\. The simulation limits .* commands that may write\.$`, strings.Join(unasked.Summary(), " "))
 
 	calls[1] = strings.Replace(calls[1], `"path":"a"`, `"path":"b"`, 1)
 	twoFiles := Replay(readCodex(t, append(calls, editItem("a", 0, 3000, 200), editItem("b", 0, 4000, 4000))...), 8)

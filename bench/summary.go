@@ -156,7 +156,8 @@ func (r *Report) comparison() []string {
 		all = append(all, remark)
 	}
 	if r.countsApproval {
-		all = append(all, "The simulation counts each wait for an approval as part of its call, so its times can be too long.")
+		all = append(all, "The simulation counts each wait for an approval as part of its call, so its times can be too long. "+
+			"It also lets those waits overlap, as if you answered several questions at once, so a gain need not be real.")
 	}
 	if len(r.unknown) > 0 {
 		all = append(all, r.askForRules())
@@ -173,11 +174,9 @@ func (r *Report) remarkOnGain() string {
 	switch {
 	case isLonger && r.claimsDisagree:
 		return "These times are longer than recorded, because the schedulers keep apart the calls that conflict by your rules."
-	case isLonger && r.countsApproval: // the agent may have kept the calls apart too
-		return "These times are longer than recorded."
 	case isLonger:
-		return "These times are longer than recorded, because the schedulers keep apart all calls that may conflict, " +
-			"including unknown tools and commands that may write. The agent did not."
+		return "These times are longer than recorded. The simulation limits how many calls run at once, " +
+			"and keeps apart all that may conflict, including unknown tools and commands that may write."
 	case saved >= noticeable || len(r.unknown) > 0:
 		return ""
 	case w.Rolling-w.Keyed >= noticeable && !r.countsApproval:

@@ -88,14 +88,12 @@ func messagesOf(v *session.View, file string) *Log {
 				step++
 			}
 			m := &Message{Agent: "keywave", File: file, Step: step, Dir: "/"} // paths are relative to the root of the tools
+			ends := questionEnds(s)
 			for _, c := range s.Calls {
 				if c.Started.IsZero() {
 					continue // it never ran
 				}
-				call := &Call{Call: c.Call, Arrived: s.Responded, Started: c.Started, Ended: c.Settled}
-				if c.Answered.After(call.Arrived) {
-					call.Arrived = c.Answered
-				}
+				call := &Call{Call: c.Call, Arrived: arrival(s, c, ends), Started: c.Started, Ended: c.Settled}
 				m.Calls = append(m.Calls, call)
 			}
 			if len(m.Calls) > 0 {
