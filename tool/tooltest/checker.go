@@ -121,7 +121,7 @@ type checkers[W any] []*checker[W]
 func (all checkers[W]) searchLast(t testing.TB) {
 	t.Helper()
 	c := all[len(all)-1]
-	all.try(t, c.tryUnclaimed, c.overtake, c.screenPairs, c.tryPairs, c.screenExtremes, c.tryCrowds)
+	all.try(t, c.tryUnclaimed, c.overtake, c.screenPairs, c.tryPairs, c.screenExtremes, c.tryCrowds, c.screenExamples)
 }
 
 func (all checkers[W]) try(t testing.TB, steps ...func(rapid.TB) failure) {

@@ -34,7 +34,8 @@
 //
 // # What it tries
 //
-//  1. It runs the examples. For a tool without one, it makes up arguments from the tool's schema.
+//  1. It runs the examples, up to 20 for each tool. For a tool without one, it makes up arguments
+//     from the tool's schema.
 //  2. It runs up to 80 variations for each tool. A variation adds or omits optional arguments,
 //     spells a value differently, or replaces a value with a similar one from the other examples,
 //     from their results or from the state. A test without any examples takes its values from
@@ -49,7 +50,9 @@
 //  5. For each tool that changes the state, it runs up to 8 calls concurrently, 20 times. The
 //     calls start at the same instant, and yield the processor whenever they use their context.
 //     That finds stores that are not safe for concurrent use, such as one file for all records.
-//  6. It tries random messages of 2 to 8 calls. Only this step depends on the seed of rapid, the
+//  6. It runs each example that changes the state or claims a write in a world of its own, followed
+//     by all reading examples that may overlap it, and checks that their results stay the same.
+//  7. It tries random messages of 2 to 8 calls. Only this step depends on the seed of rapid, the
 //     property-testing library that Check uses.
 //
 // If an example succeeds only after earlier ones, such as a sign-in, all these steps are repeated
@@ -82,6 +85,12 @@
 //     whichever of them is wrong.
 //   - A special record whose name is a long number or several words, and looks unlike the names of
 //     the other records. Add an example that reads this record.
+//
+// With a writing example, also add one that reads what it changes. Step 6 tries every such pair, but
+// two writing examples are paired only as far as the budget of step 4 allows.
+//
+// Check knows only a few ways to spell a value. If your store takes other texts for the same record,
+// such as "a.test." and "a.test", return them from [World.Spellings].
 //
 // If it takes several calls to reach a state, such as one with two cancelled orders, Check seldom
 // tries that state unless an example needs it. Put such records into the fresh world.

@@ -1,10 +1,13 @@
 package tooltest_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 
@@ -67,4 +70,92 @@ func TestAnExampleThatFailsAtFirstIsStillPaired(t *testing.T) {
 	})
 	assert.Contains(t, report, "Lunch is at noon today")
 	assert.NotContains(t, report, "[rapid]", "only a random message has found it")
+}
+
+// A zone has a text for each host. Its tools claim the name in their argument, so an alias or a dot
+// at the end of a name makes their claims wrong.
+type zone struct {
+	mu      sync.Mutex
+	Hosts   map[string]string
+	aliases map[string]string
+}
+
+func (z *zone) serve(_ context.Context, name string, in arguments) (string, error) {
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	host := cmp.Or(z.aliases[in.ID], strings.TrimSuffix(in.ID, "."))
+	if name == "set" {
+		z.Hosts[host] += "!"
+		return "ok", nil
+	}
+	return z.Hosts[host], nil
+}
+
+// zoneWorld has the smallest budget, and examples that get and set the hosts h0 to h19.
+func zoneWorld(aliases map[string]string) tooltest.World[*zone] {
+	world := tooltest.World[*zone]{
+		Pairs:  1,
+		New:    func() (*zone, error) { return &zone{Hosts: map[string]string{}, aliases: aliases}, nil },
+		Digest: func(z *zone) (string, error) { return string(mustJSON(z.Hosts)), nil },
+	}
+	for _, name := range []string{"get", "set"} {
+		for i := range 20 {
+			world.Examples = append(world.Examples, tool.Call{Name: name, Arguments: fmt.Sprintf(`{"id":"h%d"}`, i)})
+		}
+	}
+	return world
+}
+
+func checkZone(t *testing.T, world tooltest.World[*zone], m mistake) (report string) {
+	setFlag(t, "rapid.checks", 0)
+	declarations := []declaration{
+		{"get", "id", func(in arguments) plan.Call { return plan.Reads(in.ID) }},
+		{"set", "id", func(in arguments) plan.Call { return plan.Writes(in.ID) }},
+	}
+	return failing.Report(t, func(t testing.TB) {
+		tooltest.Check(t, world, func(z *zone) ([]*tool.Tool, error) { return toolsOf(declarations, m, z.serve) })
+	})
+}
+
+func TestEveryWritingExampleMeetsTheReadingOnes(t *testing.T) {
+	const pair = `call 1: set {"id":"h18"}.*\ncall 2: get {"id":"h19"}`
+	world := zoneWorld(map[string]string{"h19": "h18"})
+	assert.Regexp(t, pair, checkZone(t, world, mistake{}))
+
+	blind := world
+	blind.Digest = func(*zone) (string, error) { return "{}", nil }
+	assert.Regexp(t, pair, checkZone(t, blind, mistake{}), "only its claim shows that set writes")
+
+	world.Pairs = -1
+	assert.Empty(t, checkZone(t, world, mistake{}))
+
+	oneRead := mistake{tool: "set", classify: func(in arguments) plan.Call {
+		if in.ID == "h19" {
+			return plan.Reads(in.ID)
+		}
+		return plan.Writes(in.ID)
+	}}
+	assert.Contains(t, checkZone(t, zoneWorld(nil), oneRead), `let set also claim plan.Writes("h19")`)
+}
+
+func TestAWritingExampleCostsOneWorldForItselfAndOneForAllReaders(t *testing.T) {
+	worldsWith := func(writers int) (worlds int) {
+		world := zoneWorld(nil)
+		world.Examples = world.Examples[:20+writers]
+		world.Close = func(*zone) error {
+			worlds++
+			return nil
+		}
+		assert.Empty(t, checkZone(t, world, mistake{}))
+		return worlds
+	}
+	assert.Equal(t, 2*10, worldsWith(20)-worldsWith(10))
+}
+
+func TestSpellingsReachANameWithADot(t *testing.T) {
+	world := zoneWorld(nil)
+	world.Pairs, world.Examples = 0, []tool.Call{world.Examples[0], world.Examples[20]}
+	assert.Empty(t, checkZone(t, world, mistake{}))
+	world.Spellings = func(name string) []string { return []string{name + "."} }
+	assert.Contains(t, checkZone(t, world, mistake{}), `{"id":"h0."}`)
 }

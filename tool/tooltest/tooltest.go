@@ -69,8 +69,9 @@ type World[W any] struct {
 	// worlds for each. Up to 20 times as many pairs get a cheaper test, in which many calls that
 	// change nothing share a world. The default is 40 for each tool, and the maximum a million.
 	//
-	// The numbers of variations and of concurrent runs follow in proportion. A negative number
-	// leaves the examples and random messages. To reach other records, add Examples instead.
+	// The numbers of variations and of concurrent runs follow in proportion. To reach other
+	// records, add Examples instead. The test of writing examples against reading ones does not count
+	// against Pairs. A negative number skips that too, and leaves single examples and random messages.
 	Pairs int
 
 	// HintWideClaims logs the tools that seem to claim more than they use. That never fails the
