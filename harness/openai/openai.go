@@ -20,6 +20,9 @@
 // A copy counts as a repeat by the model instead if it comes in the same way as the first, or if
 // another call with that ID has no copy.
 //
+// Programs that OpenAI hosts (programmatic tool calling) are not supported. Results do not name the
+// caller of their call, and a response that has only a program_output counts as an empty answer.
+//
 // On Azure, set [Config.API] to [Responses], because newer models take tools only through that API.
 //
 // Ollama drops the beginning of a conversation that exceeds its window, which can be as small as
@@ -76,7 +79,8 @@
 //   - A short message of the assistant is put between results and a message of the user.
 //   - Reasoning that the server does not take back is left out.
 //   - If the server demands reasoning with every answer, those without any get a placeholder.
-//     In a chat, one space takes the place of a missing or empty reasoning_content.
+//     In a chat, a missing or empty reasoning_content gets a copy of the plain text in the answer's
+//     reasoning or reasoning_details, so that text is sent twice. If there is none, it gets one space.
 //   - Alternatives at the top of a schema move to its description.
 //   - If none of these helps, the ids of calls are sent as nine letters or digits, as Mistral's models
 //     demand. The log keeps the original ids.

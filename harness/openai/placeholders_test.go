@@ -2,6 +2,7 @@ package openai
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"regexp"
@@ -210,4 +211,38 @@ func TestPlaceholdersAreForgottenAlsoIfAnotherRemedyIsNeeded(t *testing.T) {
 		require.NoError(t, g.ask(strict))
 		assert.Equal(t, 1, len(g.sent))
 	})
+}
+
+func TestDemandedReasoningIsACopyOfThePlainOne(t *testing.T) {
+	const (
+		first     = `{"type":"reasoning.text","text":"One. ","signature":"s"}`
+		second    = `{"type":"reasoning.text","text":"Two."}`
+		summary   = `{"type":"reasoning.summary","summary":"Short."}`
+		encrypted = `{"type":"reasoning.encrypted","data":"abc"}`
+	)
+	for members, want := range map[string]string{
+		`"reasoning":""`:                                          " ",
+		`"reasoning":"One."`:                                      "One.",
+		`"reasoning":"One.","reasoning_content":""`:               "One.",
+		`"reasoning":"One.","reasoning_content":"Own."`:           "Own.",
+		`"reasoning":"Two.","reasoning_details":[` + second + `]`: "Two.",
+		`"reasoning_details":[` + first + `,` + second + `]`:      "One. Two.",
+		`"reasoning_details":[` + summary + `,` + encrypted + `]`: " ",
+	} {
+		thoughtless, thinking := events(deltaEvent(readCall), stop), events(deltaEvent(members+","+readCall), stop)
+		s := newScript(t, Config{API: Chat}, thinking, thoughtless, whole(400, "reasoning_content is missing"), thoughtless)
+		for range 4 {
+			s.step()
+		}
+		require.Len(t, s.sent, 5, members)
+		firstAnswer := func(request string) object {
+			var body struct{ Messages []object }
+			require.NoError(t, json.Unmarshal([]byte(request), &body))
+			return body.Messages[1]
+		}
+		withCopy := firstAnswer(s.sent[2])
+		withCopy["reasoning_content"] = want
+		assert.Equal(t, withCopy, firstAnswer(s.sent[3]), members)
+		assert.Equal(t, withCopy, firstAnswer(s.sent[4]), members)
+	}
 }

@@ -55,6 +55,24 @@ func (n native) restore(message object) {
 	}
 }
 
+// demandedContent returns the reasoning_content for a server that insists on one. A gateway can
+// send the reasoning under another name, and yet pass only this member on to its model.
+func (n native) demandedContent() string {
+	if n.Content != nil && *n.Content != "" {
+		return *n.Content
+	}
+	var plain strings.Builder
+	plain.WriteString(n.Reasoning) // empty if there are details
+	for _, d := range n.Details {
+		text, _ := d["text"].(string) // summaries and encrypted details have none
+		plain.WriteString(text)
+	}
+	if plain.Len() == 0 {
+		return " " // Kimi and DeepSeek are reported to refuse an empty text like a missing one
+	}
+	return plain.String()
+}
+
 // thoughts collects the reasoning of an answer.
 type thoughts struct {
 	content   *strings.Builder // nil: the server has sent no reasoning_content

@@ -152,10 +152,9 @@ func (m *model) assistant(message session.Message, w workarounds) []object {
 	if text := message.Text(); text != "" || len(message.Calls) == 0 {
 		out["content"] = text
 	}
-	lacksContent := n.Content == nil || *n.Content == ""
-	if w.has(emptyReasoning) && lacksContent {
-		// Kimi and DeepSeek are reported to refuse an empty text like a missing one.
-		n.Content = new(" ")
+	if w.has(emptyReasoning) {
+		// The other members stay, because a gateway's next provider may read only those.
+		n.Content = new(n.demandedContent())
 	}
 	n.restore(out)
 	var calls []object
