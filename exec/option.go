@@ -31,7 +31,8 @@ type options struct {
 
 // Limit sets how many bodies may run at the same time. The default is [DefaultLimit]. A call that
 // waits for an approval or for its claims does not use up the limit. With a limit of 1, the calls
-// run one after another in their order, whatever [Admit] says.
+// run one after another in their order, whatever [Admit] says. Even then, later calls can pass one
+// whose question was postponed with ErrPending of package tool.
 //
 // A body that makes nested calls is one body for this limit, and its nested calls have a limit of
 // their own. To resolve a deadlock, a call can borrow the place of such a waiting body, and so
@@ -127,10 +128,11 @@ func Shared(permits *semaphore.Weighted) Option {
 // group can therefore limit the number of sub-agents. If the nested calls are in the same group,
 // they can borrow that permit, one at a time.
 //
-// The limit is exceeded only to resolve a deadlock, for example when the sub-agents of two groups
-// all wait for the other group. One waiting call then borrows the permit of a sub-agent. With a
-// domain that is not from [NewDomain], this can also happen while all the sub-agents wait for
-// claims, because such a domain does not report whom a call is waiting for.
+// An abandoned body (see [GracePeriod]) gives its permit back, although it may still be running.
+// Apart from that, the limit is exceeded only to resolve a deadlock, for example when the sub-agents
+// of two groups all wait for the other group. One waiting call then borrows the permit of a
+// sub-agent. With a domain that is not from [NewDomain], this can also happen while all the
+// sub-agents wait for claims, because such a domain does not report whom a call is waiting for.
 //
 // Do not lower the limit by acquiring permits yourself while calls are waiting. Group expects those
 // permits to come back, and so can miss a deadlock. Very large groups are slow: each nested call

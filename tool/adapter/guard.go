@@ -86,6 +86,9 @@ type Config struct {
 // A Limit bounds how many calls of some tools run at once, in all messages and tenants of a [Guard].
 // A tool can be in one Limit only. A sub-agent counts for as long as it runs. Its inner calls in
 // the same Limit can use its permit, so that they do not wait for it forever.
+//
+// A Max of 1 keeps calls from overlapping, but those that do not conflict still run in any order.
+// To run all calls of a message in the model's order, add exec.Limit(1) to [Config.Options].
 type Limit struct {
 	Max   int
 	Tools []string // exact names of declared tools

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -315,5 +316,31 @@ func TestPathsAndFuncsAreClassifiedAgain(t *testing.T) {
 		order.Expect(edit("1", "a"))
 		root.target = "new"
 		assert.NoError(t, order.Run(t.Context(), edit("1", "a"), writeNew))
+	}
+}
+
+func TestOnlyTheOptionLimitOrdersIndependentCalls(t *testing.T) {
+	for want, options := range map[string][]exec.Option{"cba": nil, "abc": {exec.Limit(1)}} {
+		synctest.Test(t, func(t *testing.T) {
+			order := guardOf(t, adapter.Config{
+				Rules:   rules.Rules{"search": {Free: true}},
+				Limits:  []adapter.Limit{{Max: 1, Tools: []string{"search"}}},
+				Options: options,
+			}).NewOrder()
+			calls := []adapter.Call{{ID: "a", Name: "search"}, {ID: "b", Name: "search"}, {ID: "c", Name: "search"}}
+			order.Expect(calls...)
+			ran := ""
+			var wg sync.WaitGroup
+			for _, c := range slices.Backward(calls) {
+				body := func(context.Context) error {
+					ran += c.ID
+					return nil
+				}
+				wg.Go(func() { assert.NoError(t, order.Run(t.Context(), c, body)) })
+				synctest.Wait()
+			}
+			wg.Wait()
+			assert.Equal(t, want, ran)
+		})
 	}
 }
