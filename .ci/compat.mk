@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat ab1d7f4c5e575aad9afe2c32f1aa10b8a4edcaa7 $(MODULES)
+	.ci/compat cddf23ae365624ab56c3c3aaa91a2f542638fcc9 $(MODULES)
