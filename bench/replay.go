@@ -81,6 +81,7 @@ type Report struct {
 
 	arrivedApart   bool // the calls of a message in Waits did not arrive at once
 	countsApproval bool // the time of a call in Waits includes a wait for an approval
+	delaysArrival  bool // a call in Waits ran during a question, but arrives after it in the simulation
 
 	untimed Waits  // of a provider's messages
 	unknown []Call // a call of each of the first tools that count in Waits without a fitting rule
@@ -256,6 +257,8 @@ func (r *Report) addTimed(m *transcript.Message, calls []Call, recorded []Span, 
 	for i := range calls {
 		calls[i].Recorded, calls[i].Rolling, calls[i].Keyed = recorded[i], rolling[i], keyed[i]
 		r.arrivedApart = r.arrivedApart || calls[i].Arrived > 0
+		isDelayed := m.Agent == ofKeywave && calls[i].Arrived > recorded[i].Start
+		r.delaysArrival = r.delaysArrival || isDelayed
 	}
 	hasApproval := slices.ContainsFunc(m.Calls, func(c *transcript.Call) bool { return c.Waited >= clearly })
 	r.countsApproval = r.countsApproval || hasApproval

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -18,6 +19,7 @@ import (
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/rules"
 )
 
 // An askingHost runs one message, such as "write a,read b", and asks about each write. A call takes
@@ -145,4 +147,16 @@ func TestAMessageOfCodexWithAnApprovalIsNotListedAsFaster(t *testing.T) {
 	assert.Equal(t, 2, r.Waits.Messages)
 	require.Len(t, r.Faster, 1)
 	assert.Equal(t, []string{unasked[0].File + ":1"}, r.Faster[0].Places)
+}
+
+func TestLongerTimesAreExplainedWithoutBlame(t *testing.T) {
+	lastSentence := func(r *Report) string { return r.Summary()[len(r.Summary())-1] }
+	declared := rules.Rules{"get": {Free: true}}
+	tenReads := message("1", slices.Repeat([]string{"get a 0 1"}, 10)...)
+	assert.Regexp(t, `limits how many calls run at once.*may write\.$`, lastSentence(replayOwn(declared, tenReads)))
+
+	overtaken := message("2", "get a 60 61", "get b 0 2", "get c 60 61")
+	ofAnotherAgent := ReplayWith(slices.Values([]*transcript.Message{overtaken}), 8, 0, declared)
+	assert.Regexp(t, `may write\.$`, lastSentence(ofAnotherAgent))
+	assert.Contains(t, lastSentence(replayOwn(declared, overtaken)), "one that waited for an answer")
 }

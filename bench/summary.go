@@ -167,6 +167,8 @@ func (r *Report) comparison() []string {
 
 // remarkOnGain explains a time of keyed that is no better than the recorded one, or returns "".
 func (r *Report) remarkOnGain() string {
+	const longer = "These times are longer than recorded. The simulation limits how many calls run at once, " +
+		"and keeps apart all that may conflict, including unknown tools and commands that may write."
 	w := r.Waits
 	saved := w.Recorded - w.Keyed
 	isLonger := saved < -clearly
@@ -174,9 +176,10 @@ func (r *Report) remarkOnGain() string {
 	switch {
 	case isLonger && r.claimsDisagree:
 		return "These times are longer than recorded, because the schedulers keep apart the calls that conflict by your rules."
+	case isLonger && r.delaysArrival:
+		return longer + " It also holds back the calls that follow one that waited for an answer."
 	case isLonger:
-		return "These times are longer than recorded. The simulation limits how many calls run at once, " +
-			"and keeps apart all that may conflict, including unknown tools and commands that may write."
+		return longer
 	case saved >= noticeable || len(r.unknown) > 0:
 		return ""
 	case w.Rolling-w.Keyed >= noticeable && !r.countsApproval:

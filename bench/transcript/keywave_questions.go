@@ -9,7 +9,6 @@ import (
 
 // questionEnds returns when each question about a step's calls ended, with or without an answer.
 func questionEnds(s *session.Step) (ends []time.Time) {
-	hasAlways := slices.ContainsFunc(s.Calls, func(c *session.Call) bool { return c.Always })
 	for _, c := range s.Calls {
 		switch {
 		case c.Asked.IsZero():
@@ -17,12 +16,20 @@ func questionEnds(s *session.Step) (ends []time.Time) {
 			ends = append(ends, c.Answered)
 		case c.Started.IsZero():
 			ends = append(ends, c.Settled)
-		case hasAlways: // the answer about another call has ended this question too
+		case isAllowedByAnother(s, c): // that answer is among the ends
 		default: // the policy has allowed the call after a pause, and only its start shows when
 			ends = append(ends, c.Started)
 		}
 	}
 	return ends
+}
+
+// isAllowedByAnother reports whether an "always" for the call's tool came while its question was open.
+func isAllowedByAnother(s *session.Step, c *session.Call) bool {
+	return slices.ContainsFunc(s.Calls, func(other *session.Call) bool {
+		cameMeanwhile := other.Answered.After(c.Asked) && !other.Answered.After(c.Started)
+		return other.Always && other.Name == c.Name && cameMeanwhile
+	})
 }
 
 // arrival returns when a call that has run no longer waited for a person. Any question of its step

@@ -49,8 +49,8 @@ type Message struct {
 
 // A Call is a recorded call. A time that the log does not have is zero.
 //
-// In keywave's own logs, a call can also have waited for a question about another call of its
-// message. So Arrived is the end of the last question that was over when the call started, if any.
+// In keywave's own logs, any question of a message can have held up a call. So Arrived is the end
+// of the last question that was over when the call started, if there was one.
 type Call struct {
 	tool.Call
 	Arrived time.Time // the agent had the call, and a person had allowed it if one was asked
