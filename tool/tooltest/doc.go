@@ -50,8 +50,9 @@
 //  5. For each tool that changes the state, it runs up to 8 calls concurrently, 20 times. The
 //     calls start at the same instant, and yield the processor whenever they use their context.
 //     That finds stores that are not safe for concurrent use, such as one file for all records.
-//  6. It runs each example that changes the state or claims a write in a world of its own, followed
-//     by all reading examples that may overlap it, and checks that their results stay the same.
+//  6. It gives each writing example a world of its own, and checks there that the reading examples
+//     that may overlap it still get the same results. An example counts as reading if it changes
+//     nothing and claims no write.
 //  7. It tries random messages of 2 to 8 calls. Only this step depends on the seed of rapid, the
 //     property-testing library that Check uses.
 //
@@ -86,8 +87,9 @@
 //   - A special record whose name is a long number or several words, and looks unlike the names of
 //     the other records. Add an example that reads this record.
 //
-// With a writing example, also add one that reads what it changes. Step 6 tries every such pair, but
-// two writing examples are paired only as far as the budget of step 4 allows.
+// With a writing example, also add one that reads what it changes. Step 6 pairs those, but two
+// writing examples are paired only as far as the budget of step 4 allows. If the reading example
+// needs a sign-in, list it before the writing one, or its worlds start with the change already made.
 //
 // Check knows only a few ways to spell a value. If your store takes other texts for the same record,
 // such as "a.test." and "a.test", return them from [World.Spellings].

@@ -78,6 +78,8 @@ type zone struct {
 	mu      sync.Mutex
 	Hosts   map[string]string
 	aliases map[string]string
+
+	needsSession bool // get fails until the host "session" is set
 }
 
 func (z *zone) serve(_ context.Context, name string, in arguments) (string, error) {
@@ -85,8 +87,11 @@ func (z *zone) serve(_ context.Context, name string, in arguments) (string, erro
 	defer z.mu.Unlock()
 	host := cmp.Or(z.aliases[in.ID], strings.TrimSuffix(in.ID, "."))
 	if name == "set" {
-		z.Hosts[host] += "!"
+		z.Hosts[host] = "new"
 		return "ok", nil
+	}
+	if z.needsSession && z.Hosts["session"] == "" {
+		return "", errors.New("not signed in")
 	}
 	return z.Hosts[host], nil
 }
@@ -117,6 +122,16 @@ func checkZone(t *testing.T, world tooltest.World[*zone], m mistake) (report str
 	})
 }
 
+// setClaims gives set another classification for one host.
+func setClaims(host string, class plan.Call) mistake {
+	return mistake{tool: "set", classify: func(in arguments) plan.Call {
+		if in.ID == host {
+			return class
+		}
+		return plan.Writes(in.ID)
+	}}
+}
+
 func TestEveryWritingExampleMeetsTheReadingOnes(t *testing.T) {
 	const pair = `call 1: set {"id":"h18"}.*\ncall 2: get {"id":"h19"}`
 	world := zoneWorld(map[string]string{"h19": "h18"})
@@ -124,17 +139,25 @@ func TestEveryWritingExampleMeetsTheReadingOnes(t *testing.T) {
 
 	blind := world
 	blind.Digest = func(*zone) (string, error) { return "{}", nil }
+	blind.Examples = slices.Concat(world.Examples[20:], world.Examples[:20])
 	assert.Regexp(t, pair, checkZone(t, blind, mistake{}), "only its claim shows that set writes")
+
+	locked := world
+	locked.Examples = slices.Concat([]tool.Call{{Name: "set", Arguments: `{"id":"session"}`}}, world.Examples)
+	locked.New = func() (*zone, error) {
+		z, err := world.New()
+		z.needsSession = true
+		return z, err
+	}
+	assert.Regexp(t, pair, checkZone(t, locked, setClaims("session", plan.Call{})), "only the readers need a sign-in")
+
+	blind.Examples = slices.Concat([]tool.Call{{Name: "set", Arguments: `{"id":"h18."}`}}, world.Examples)
+	assert.Regexp(t, pair, checkZone(t, blind, setClaims("h18.", plan.Call{})), "an exclusive call makes the same change")
 
 	world.Pairs = -1
 	assert.Empty(t, checkZone(t, world, mistake{}))
 
-	oneRead := mistake{tool: "set", classify: func(in arguments) plan.Call {
-		if in.ID == "h19" {
-			return plan.Reads(in.ID)
-		}
-		return plan.Writes(in.ID)
-	}}
+	oneRead := setClaims("h19", plan.Reads("h19"))
 	assert.Contains(t, checkZone(t, zoneWorld(nil), oneRead), `let set also claim plan.Writes("h19")`)
 }
 

@@ -51,6 +51,13 @@ func (p *probe) commonChange(other *probe) (change, bool) {
 	return change{}, false
 }
 
+func probedCalls(probes []*probe) (calls []tool.Call) {
+	for _, p := range probes {
+		calls = append(calls, p.call)
+	}
+	return calls
+}
+
 // outcomeOf returns the places that a call changes. If there are none, it returns the answer
 // without the call's own arguments, which errors often repeat.
 func outcomeOf(p *probe) string {

@@ -71,7 +71,8 @@ type World[W any] struct {
 	//
 	// The numbers of variations and of concurrent runs follow in proportion. To reach other
 	// records, add Examples instead. The test of writing examples against reading ones does not count
-	// against Pairs. A negative number skips that too, and leaves single examples and random messages.
+	// against Pairs. A negative number skips all of these, so that only the examples themselves and
+	// random messages run.
 	Pairs int
 
 	// HintWideClaims logs the tools that seem to claim more than they use. That never fails the
