@@ -31,8 +31,8 @@ type options struct {
 
 // Limit sets how many bodies may run at the same time. The default is [DefaultLimit]. A call that
 // waits for an approval or for its claims does not use up the limit. With a limit of 1, the calls
-// run one after another in their order, whatever [Admit] says. Even then, later calls can pass one
-// whose question was postponed with ErrPending of package tool.
+// run one after another in their order, whatever [Admit] says. Even then, unrelated calls can pass
+// one whose question was postponed with ErrPending of package tool.
 //
 // A body that makes nested calls is one body for this limit, and its nested calls have a limit of
 // their own. To resolve a deadlock, a call can borrow the place of such a waiting body, and so

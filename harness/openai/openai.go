@@ -78,12 +78,15 @@
 //   - If the model has no vision, or the server takes no images now, a text replaces each image.
 //   - A short message of the assistant is put between results and a message of the user.
 //   - Reasoning that the server does not take back is left out.
-//   - If the server demands reasoning with every answer, those without any get a placeholder.
-//     In a chat, a missing or empty reasoning_content gets a copy of the plain text in the answer's
-//     reasoning or reasoning_details, so that text is sent twice. If there is none, it gets one space.
+//   - If the server demands reasoning with every answer, those that lack it get a placeholder.
 //   - Alternatives at the top of a schema move to its description.
 //   - If none of these helps, the ids of calls are sent as nine letters or digits, as Mistral's models
 //     demand. The log keeps the original ids.
+//
+// In a chat, the placeholder for a missing or empty reasoning_content is a copy of the text in the
+// answer's reasoning_details or, if it has no details, in its reasoning. Summaries are not copied,
+// and without such a text the placeholder is one space. The copy makes requests larger, and a
+// refusal that quotes it can be mistaken for another error, such as one about the length.
 //
 // A gateway can move from a provider that demands placeholders to one that refuses them. So a request
 // with placeholders is tried without them before it is given up, or at once if the error is about

@@ -35,8 +35,9 @@
 //     next response. If anything but results follows it, such as an image or the user's next message
 //     after a cancel, remove that call from the history. Module harness/kwanthropic/v2 does that
 //     by itself.
-//   - Programs that OpenAI hosts are not supported, for the reasons that package harness/openai gives.
 //   - If several conversations use the same data, add exec.In with a common domain to runCalls.
+//
+// The loops do not support programs that OpenAI hosts, for the reasons given in harness/openai.
 //
 // Before you run a loop as a sub-agent, read "Sub-agents" in tool/DECLARING.md.
 //
