@@ -168,7 +168,9 @@ func TestE6AbandonedBody(t *testing.T) {
 				jobs[0].run = func(context.Context) exec.Outcome { <-time.After(time.Hour); return exec.Outcome{} }
 				jobs[2].asks(time.Hour)
 				domain, permits := exec.NewDomain(), semaphore.NewWeighted(1)
-				l := submit(t, t.Context(), jobs, exec.GracePeriod(time.Minute), exec.In(domain), exec.Shared(permits))
+				jobs[0].tool = "build"
+				builds := semaphore.NewWeighted(1)
+				l := submit(t, t.Context(), jobs, exec.GracePeriod(time.Minute), exec.In(domain), exec.Shared(permits), exec.Group(builds, "build"))
 				synctest.Wait()
 				cancel(l)
 				require.ErrorIs(t, wait(l), errTest)
@@ -178,6 +180,7 @@ func TestE6AbandonedBody(t *testing.T) {
 				assert.ErrorIs(t, j.outcome(2), errTest)
 				assert.Len(t, j.of("commit"), 3)
 				assert.True(t, permits.TryAcquire(1), "the permit is given back")
+				assert.True(t, builds.TryAcquire(1), "and so is that of the group")
 
 				other, err := domain.Enqueue(exec.Request{Call: plan.Reads("a")})
 				require.NoError(t, err)

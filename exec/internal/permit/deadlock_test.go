@@ -206,8 +206,60 @@ func TestACallThatNeedsTwoLoansGetsBoth(t *testing.T) {
 		needs := Needs{Limiter: NewLimiter(1), Group: newPool(1)}
 		agent, owner := start(t, needs), start(t, Needs{Claims: true})
 		agent.callsAndQueues(claimsOf(owner))
+		inner := owner.calls(needs)
+		assert.True(t, inner.runs.Load())
+
+		inner.end()
+		agent.end()
+		start(t, Needs{Limiter: needs.Limiter})
+		inner.acquire()
+		assert.EqualValues(t, 1, needs.Group.free(), "when it waits again, it holds neither permit")
+	})
+}
+
+func TestALoanInADeadlockDoesNotEndAnEarlierLoan(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		needs := Needs{Group: newPool(1)}
+		agent, owner := start(t, needs), start(t, Needs{Claims: true})
+		endWait := agent.calls(needs).callsAndQueues(claimsOf(owner))
+		rescued := owner.calls(needs)
+		require.True(t, rescued.runs.Load())
+		rescued.end()
+		endWait()
+		assert.False(t, agent.calls(needs).runs.Load(), "its first inner call still runs")
+	})
+}
+
+func TestACallThatClosesTwoCyclesOfDifferentLengthsGetsALoan(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		needs := Needs{Group: newPool(2)}
+		owner, between := start(t, Needs{Claims: true}), start(t, Needs{Claims: true})
+		between.callsAndQueues(claimsOf(owner))
+		start(t, needs).callsAndQueues(claimsOf(owner))
+		start(t, needs).callsAndQueues(claimsOf(between))
 		assert.True(t, owner.calls(needs).runs.Load())
 	})
+}
+
+func TestNobodyGivesWayForACallThatOnlyLacksASharedPermit(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		l, group, shared := NewLimiter(1), newPool(1), newPool(1)
+		start(t, Needs{Shared: shared})
+		start(t, Needs{Group: group, Shared: shared})
+		edit := start(t, Needs{Group: group, Claims: true})
+		start(t, Needs{Limiter: l}).callsAndQueues(claimsOf(edit))
+		start(t, Needs{Limiter: l})
+		assert.False(t, edit.hasNoMore.Load())
+	})
+}
+
+// A search can choose its remedy just before the call gets its permits.
+func TestALateRemedyTakesNoClaimsFromARunningCall(t *testing.T) {
+	released := false
+	held := &claims{release: func() { released = true }}
+	assert.False(t, held.keep())
+	held.giveUp()
+	assert.False(t, released)
 }
 
 func TestACallThatCanBorrowIsNotStuckOnItsGroup(t *testing.T) {

@@ -164,6 +164,10 @@ func TestACallHoldsNeitherGroupNorLimitWhileItWaitsForTheOther(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		l, group := NewLimiter(1), newPool(1)
 		hasLimit := start(t, Needs{Limiter: l})
+		refused := newCall(t, Needs{Limiter: l, Group: group})
+		require.False(t, refused.Take())
+		assert.EqualValues(t, 1, group.free(), "not even before it waits")
+		refused.Release()
 		both := start(t, Needs{Limiter: l, Group: group})
 		hasGroup := start(t, Needs{Group: group})
 		assert.Equal(t, []int{0, 2}, running(hasLimit, both, hasGroup))
@@ -205,6 +209,7 @@ func TestInnerCallsBorrowOneAtATime(t *testing.T) {
 		require.Equal(t, []int{4}, running(calls...), "the borrower has outlived the lender")
 		calls[4].end()
 		assert.Equal(t, []int{0}, running(calls...))
+		assert.False(t, between.calls(Needs{Group: group}).runs.Load(), "the lender has nothing to lend")
 	})
 }
 
@@ -239,6 +244,22 @@ func TestABorrowerTakesOnlyOneOfTwoFreePermits(t *testing.T) {
 			require.EqualValues(t, 1, needs.Group.free())
 		})
 	}
+}
+
+// The steps of the second call's goroutine are taken by hand, to force the narrowest race.
+func TestALoanAtTheMomentOfWakingLosesNoPermit(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		needs := Needs{Group: newPool(2)}
+		agent, other := start(t, needs), start(t, needs)
+		needs.Parent = &agent.Call
+		first, second := start(t, needs), newCall(t, needs)
+		require.False(t, second.group.tryOrQueue())
+		other.Release()
+		require.NoError(t, needs.Group.semaphore.Acquire(t.Context(), 1))
+		first.Release()
+		second.group.leaveQueue(true)
+		assert.EqualValues(t, 1, needs.Group.free())
+	})
 }
 
 func TestAPoolLivesAsLongAsItIsUsed(t *testing.T) {
