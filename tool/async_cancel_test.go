@@ -64,3 +64,14 @@ func TestT22CancelClosesTheQuestionOfItsCall(t *testing.T) {
 		assert.Equal(t, []string{"shown", "kept"}, asked)
 	})
 }
+
+func TestACancelledExclusiveCallStillHoldsUpLaterOnes(t *testing.T) {
+	inTalk(t, careful(nil), func(t *testing.T, c talk) {
+		c.start(changing("build", "app", 300), tool.Call{ID: "alone", Name: "undeclared"})
+		synctest.Wait()
+		c.Cancel("alone", nil)
+		assert.Equal(t, []string{"0s alone NOT_RUN"}, c.wait())
+		c.start(changing("other", "b", 1))
+		assert.Equal(t, []string{"5m0s build", "5m1s other"}, c.drain())
+	})
+}

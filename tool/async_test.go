@@ -244,6 +244,11 @@ func TestT20AFailureIsKeptForACallThatStillWaits(t *testing.T) {
 		require.NoError(t, c.tools.Swap(nil, both))
 		c.start(changing("slow", "a", 9), breaking("first", "b", 1), tool.Call{ID: "both", Name: "both"}, breaking("second", "c", 2))
 		assert.Equal(t, []string{"1s first", "2s second", "9s slow", "9s both NOT_RUN"}, c.drain())
+
+		c.start(changing("slow", "a", 9), breaking("first", "b", 1), tool.Call{ID: "both", Name: "both"})
+		assert.Equal(t, []string{"10s first"}, c.wait())
+		c.start(breaking("informed", "c", 1))
+		assert.Equal(t, []string{"11s informed", "18s slow", "18s both NOT_RUN"}, c.drain())
 	})
 }
 

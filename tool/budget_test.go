@@ -2,6 +2,7 @@ package tool_test
 
 import (
 	"context"
+	"encoding/base64"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
 
 	"github.com/keywave-go/keywave/tool"
 )
@@ -42,8 +44,21 @@ func TestAToolShortensItsResult(t *testing.T) {
 	assert.Contains(t, run(t, p, tools, message...)[0].Text(), "of its 5000 bytes are shown")
 }
 
+func TestShortenGetsWhatTheBodyHasReturned(t *testing.T) {
+	type page struct{ text string } // its JSON is empty
+	for short, want := range map[string]string{`"page 1"`: `"page 1"`, `{`: "of its 5000 bytes are shown"} {
+		tools := newSet(t, newTool(t, tool.Spec[none, page]{Name: "t",
+			Run:     func(context.Context, none) (page, error) { return page{strings.Repeat("x", 5000)}, nil },
+			Render:  func(_ none, p page) []tool.Block { return tool.Text(p.text).Content },
+			Shorten: func(none, page, int) []tool.Block { return []tool.Block{{JSON: []byte(short)}} },
+		}))
+		p := &tool.Pipeline{Budget: tool.Budget{Result: 1000}}
+		assert.Contains(t, run(t, p, tools, calls("t")...)[0].Text(), want)
+	}
+}
+
 // returning returns tools and a message whose calls have these contents.
-func returning(t *testing.T, contents ...[]tool.Block) (*tool.Set, []tool.Call) {
+func returning(t require.TestingT, contents ...[]tool.Block) (*tool.Set, []tool.Call) {
 	var tools []*tool.Tool
 	var names []string
 	for i, content := range contents {
@@ -96,4 +111,55 @@ func TestFilesHaveALimitOfTheirOwn(t *testing.T) {
 
 	p.Budget = tool.Budget{Files: 10_000}
 	assert.Equal(t, results[2], run(t, p, tools, message...)[2], "without a bound on text")
+}
+
+// measure returns how many bytes count against the limits on text and on files.
+func measure(b tool.Budget, content []tool.Block) (text, files int) {
+	for _, block := range content {
+		switch f := block.File; {
+		case strings.HasPrefix(block.Text, "[Left out"): // this notice comes on top of the limit
+		case f == nil:
+			text += len(block.Text)
+		case b.Files > 0 && f.Data != nil:
+			files += len(f.Data)
+		default:
+			text += len(f.URI) + base64.StdEncoding.EncodedLen(len(f.Data))
+		}
+	}
+	return text, files
+}
+
+func TestABudgetCutsAResultOfSeveralBlocksOnlyIfItMust(t *testing.T) {
+	// The sizes are round, so that results often meet a limit exactly.
+	anyBlock := rapid.SampledFrom([]tool.Block{
+		{Text: strings.Repeat("x", 400)},
+		{File: &tool.File{Data: make([]byte, 300)}},
+		{File: &tool.File{URI: strings.Repeat("u", 400)}},
+	})
+	rapid.Check(t, func(t *rapid.T) {
+		content := rapid.SliceOfN(anyBlock, 2, 6).Draw(t, "content")
+		tools, message := returning(t, content)
+		for _, b := range []tool.Budget{
+			{Result: 520}, {Result: 800}, {Message: 1200}, {Result: 800, Files: 300}, {Message: 1200, Files: 600},
+		} {
+			spilled := false
+			b.Spill = func(context.Context, *tool.Invocation, tool.Result) (string, error) {
+				spilled = true
+				return "kept", nil
+			}
+			r := run(t, &tool.Pipeline{Budget: b}, tools, message...)[0]
+			text, files := measure(b, content)
+			shownText, shownFiles := measure(b, r.Content)
+			room := b.Result + b.Message
+			require.LessOrEqual(t, shownText, room)
+			require.Equal(t, min(files, b.Files), shownFiles)
+			require.Equal(t, text > room, strings.Contains(r.Text(), "was shortened"))
+			require.Equal(t, files > b.Files, strings.Contains(r.Text(), "Left out"))
+			require.Equal(t, text > room || files > b.Files, spilled)
+			require.NotContains(t, r.Content, tool.Block{}, "providers refuse an empty text")
+			if !spilled {
+				require.Equal(t, content, r.Content)
+			}
+		}
+	})
 }

@@ -131,6 +131,8 @@ func TestT4WrongArgumentsAreRefused(t *testing.T) {
 		assert.Equal(t, tool.InvalidArguments, r.Code, shown)
 		assert.Contains(t, r.Text(), says, shown)
 		assert.Less(t, len(r.Text()), 2000, shown)
+		assert.NotContains(t, r.Text(), "%!", shown)
+		assert.Regexp(t, `The arguments were: \S`, r.Text(), shown)
 	}
 }
 
@@ -178,6 +180,18 @@ func TestT4ArgumentsArriveWithoutLoss(t *testing.T) {
 	}, got)
 	assert.Equal(t, exact, string(results[1].Value))
 	assert.Equal(t, exact, results[1].Text())
+}
+
+func TestT4ALongNumberKeepsItsDigitsInEveryUntypedPlace(t *testing.T) {
+	type untyped struct{ IDs any }
+	const arguments = `{"IDs":[9007199254740993]}`
+	for i, newEcho := range []func(string) (*tool.Tool, error){
+		echoOf[untyped], echoOf[*untyped], echoOf[struct{ untyped }], echoOf[map[string][]any],
+	} {
+		echo, err := newEcho("")
+		require.NoError(t, err)
+		assert.Equal(t, arguments, run(t, new(tool.Pipeline), newSet(t, echo), call(echo.Name, arguments))[0].Text(), i)
+	}
 }
 
 func TestT5EachCallHasItsResult(t *testing.T) {
@@ -248,6 +262,24 @@ func TestT6CancelWhileBodiesRun(t *testing.T) {
 	})
 }
 
+func TestT6ACancelledCallQuotesOnlyWhatItsToolHasAdded(t *testing.T) {
+	stop := errors.New("stopped")
+	for _, c := range []struct {
+		text string
+		err  error
+		end  string
+	}{{"", nil, "try again."}, {"", stop, "try again."}, {"stopped", nil, "It returned:\nstopped"}} {
+		ctx, cancel := context.WithCancelCause(t.Context())
+		results, _ := tool.Run(ctx, newSet(t, free(t, "t", func(ctx context.Context) (string, error) {
+			cancel(stop)
+			<-ctx.Done()
+			return c.text, c.err
+		})), calls("t"))
+		assert.Equal(t, tool.Cancelled, results[0].Code)
+		assert.Regexp(t, c.end+"$", results[0].Text())
+	}
+}
+
 type badMarshaler struct{}
 
 func (badMarshaler) MarshalJSON() ([]byte, error) { panic("not today") }
@@ -269,6 +301,9 @@ func TestT6BodiesThatGoWrong(t *testing.T) {
 		assert.True(t, strings.HasSuffix(r.Text(), "It may have had an effect: check before you try again."), r.Text())
 		if strings.Contains(says, "crashed") {
 			assert.Equal(t, tool.Panicked, r.Code)
+			if !strings.Contains(says, "Goexit") {
+				assert.Contains(t, string(r.Meta), "contract_test.go", "the stack")
+			}
 		} else {
 			assert.Equal(t, tool.InvalidOutput, r.Code)
 		}
@@ -363,6 +398,14 @@ func TestT6BodyWithoutAValidContext(t *testing.T) {
 			return func(ctx context.Context, c *tool.Invocation) (tool.Result, error) { return next(change(ctx), c) }
 		}}}
 		assert.Equal(t, says, run(t, p, newSet(t, free(t, "t", done)), calls("t")...)[0].Text())
+
+		retries := &tool.Pipeline{Middleware: []tool.Middleware{func(next tool.Handler) tool.Handler {
+			return func(ctx context.Context, c *tool.Invocation) (tool.Result, error) {
+				_, _ = next(ctx, c)
+				return next(change(ctx), c)
+			}
+		}}}
+		assert.Contains(t, run(t, retries, newSet(t, free(t, "t", done)), calls("t")...)[0].Text(), "It may have had an effect")
 	}
 }
 
@@ -384,10 +427,20 @@ func TestT6CancelInAPolicy(t *testing.T) {
 	}
 }
 
+func TestT6APolicyThatReturnsTheCauseOfACancelDeniesNothing(t *testing.T) {
+	ctx, cancel := context.WithCancelCause(t.Context())
+	p := &tool.Pipeline{Policy: func(ctx context.Context, _ *tool.Invocation) (tool.Verdict, error) {
+		cancel(assert.AnError)
+		return tool.Verdict{}, context.Cause(ctx)
+	}}
+	results, _ := p.Run(ctx, newSet(t, free(t, "t", done)), calls("t"))
+	assert.Equal(t, tool.NotRun, results[0].Code)
+}
+
 func TestT6Codes(t *testing.T) {
 	for c, mayHaveRun := range map[tool.Code]bool{
 		tool.UnknownTool: false, tool.InvalidArguments: false, tool.CutOff: false, tool.Denied: false, tool.ApprovalRejected: false,
-		tool.ApprovalUnavailable: false, tool.NotRun: false,
+		tool.ApprovalUnavailable: false, tool.NotRun: false, tool.Pending: false,
 		tool.Cancelled: true, tool.TimedOut: true, tool.Abandoned: true, tool.Interrupted: true, tool.Panicked: true,
 		tool.InvalidOutput: true, tool.Withheld: true, tool.ProgramFailed: true, "": true, "OF_A_LATER_VERSION": true,
 	} {
@@ -418,6 +471,7 @@ func TestT6MiddlewareThatReplacesAResult(t *testing.T) {
 		{false, tool.Result{Code: tool.NotRun, Content: tool.Text("too many requests").Content}, tool.NotRun, "too many requests"},
 		{true, tool.Result{Code: tool.Denied, Content: tool.Text("secret").Content}, tool.Withheld, "secret"},
 		{true, tool.Result{Code: tool.NotRun}, tool.Withheld, "t has run, but its result is withheld. It may have had an effect: check before you try again."},
+		{true, tool.Result{Code: tool.InvalidOutput, Content: tool.Text("no total").Content}, tool.InvalidOutput, "no total"},
 		{true, tool.Result{Code: "OF_A_HOST"}, "OF_A_HOST", "t ended with OF_A_HOST. It may have had an effect: check before you try again."},
 	} {
 		var seen []string
@@ -508,6 +562,18 @@ func TestT7ACallHasOneTool(t *testing.T) {
 				assert.Equal(t, tool.InvalidArguments, results[4].Code)
 			})
 			assert.Zero(t, overlaps.Load(), "the new tool is exclusive")
+		})
+	}
+}
+
+func TestT7AWaitingCallLosesTheTimeoutOfAToolThatIsGone(t *testing.T) {
+	for want, replacement := range map[tool.Code][]*tool.Tool{"": {free(t, "t", takes(time.Minute))}, tool.UnknownTool: nil} {
+		synctest.Test(t, func(t *testing.T) {
+			set := newSet(t, newTool(t, tool.Spec[none, string]{Name: "t", Timeout: time.Second,
+				Run: func(ctx context.Context, _ none) (string, error) { return done(ctx) }}))
+			swap := func(context.Context, none) (string, error) { return "", set.Swap([]string{"t"}, replacement...) }
+			require.NoError(t, set.Swap(nil, newTool(t, tool.Spec[none, string]{Name: "swap", Run: swap})))
+			assert.Equal(t, []tool.Code{"", want}, codes(run(t, new(tool.Pipeline), set, calls("swap", "t")...)))
 		})
 	}
 }

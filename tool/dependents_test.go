@@ -115,6 +115,27 @@ func TestT9AFailureCountsForOneMessageOfALane(t *testing.T) {
 	assert.Equal(t, texts(results[:2]), texts(results[2:]))
 }
 
+func TestT9OutsideOfAMessageAFailedCallHasItsNumberInTheLane(t *testing.T) {
+	tools, first, fails, depends := newSet(t, actTool(t)), acts(act{}), acts(act{Writes: "a", Fails: true}), acts(act{Writes: "a"})
+	p := &tool.Pipeline{SkipDependents: true}
+	l, err := p.Open(t.Context(), tools)
+	require.NoError(t, err)
+	var last tool.Result
+	for _, message := range [][]tool.Call{first, fails, depends} {
+		_, err = l.SubmitAfter(1, message, func(_ int, r tool.Result) { last = r })
+		require.NoError(t, err)
+	}
+	require.NoError(t, l.Close())
+	assert.Contains(t, last.Text(), "depend on call 2")
+
+	script := newTool(t, tool.Spec[none, tool.Result]{Name: "script", MakesCalls: true,
+		Run: func(ctx context.Context, _ none) (tool.Result, error) {
+			results, err := runAll(ctx, new(tool.Pipeline), tools, [][]tool.Call{first, append(fails, depends...)})
+			return results[2], err
+		}})
+	assert.Contains(t, run(t, p, newSet(t, script), calls("script")...)[0].Text(), "depend on call 2")
+}
+
 func TestT9NoAfterAlways(t *testing.T) {
 	for _, when := range []tool.AskWhen{tool.AskEach, tool.AskInOrder, tool.AskFirst} {
 		synctest.Test(t, func(t *testing.T) {

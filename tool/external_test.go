@@ -3,6 +3,8 @@ package tool_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -131,6 +133,7 @@ func TestT17TheModelReadsTheValueOfAResultWithoutContent(t *testing.T) {
 		"1":               {Value: json.RawMessage(`1`), Content: tool.Text("").Content},
 		"2":               {Value: json.RawMessage(`2`), Code: tool.NotRun},
 		"shown":           {Value: json.RawMessage(`"hidden"`), Content: tool.Text("shown").Content},
+		" ":               tool.Text(" "),
 		"":                {},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -162,5 +165,166 @@ func TestT17ACallThatWasReportedAsNotRunIsNeverHandedOut(t *testing.T) {
 		time.Sleep(time.Hour)
 		assert.Equal(t, []tool.Code{tool.NotRun}, codes(results))
 		assert.False(t, handedOut.Load())
+	})
+}
+
+func TestT17AnExternalCallIsCheckedAgainAfterItsApproval(t *testing.T) {
+	a, ab := plan.Writes("a"), plan.Writes("a", "b")
+	for name, c := range map[string]struct {
+		before, after plan.Call
+		err           error // of Classify
+		changesCall   bool
+		want          tool.Code
+	}{
+		"fewer claims":     {before: ab, after: a},
+		"more claims":      {before: a, after: ab, want: tool.Denied},
+		"now exclusive":    {before: a, want: tool.Denied},
+		"still exclusive":  {},
+		"never classified": {err: assert.AnError},
+		"other arguments":  {changesCall: true, want: tool.NotRun},
+	} {
+		class, handedOut := c.before, false
+		classify := func(none) (plan.Call, error) { return class, c.err }
+		p := &tool.Pipeline{Policy: askAlways, Approve: func(_ context.Context, q tool.Question) (tool.Answer, error) {
+			if q.External {
+				handedOut = true
+				return tool.Answer{Allow: true, Result: new(tool.Text("printed"))}, nil
+			}
+			class = c.after
+			if c.changesCall {
+				q.Call.Arguments = json.RawMessage(`{"copies":9}`)
+			}
+			return tool.Answer{Allow: true}, nil
+		}}
+		tools := newSet(t, newTool(t, tool.Spec[none, string]{Name: "print", External: true, Classify: classify}))
+		r := run(t, p, tools, calls("print")...)[0]
+		assert.Equal(t, c.want, r.Code, name)
+		assert.Equal(t, c.want == "", handedOut, name)
+		if c.changesCall {
+			assert.Contains(t, r.Text(), "a hook has changed")
+		}
+	}
+}
+
+func askAlways(context.Context, *tool.Invocation) (tool.Verdict, error) {
+	return tool.Verdict{Action: tool.Ask}, nil
+}
+
+func TestT17ThePolicyCanStillDenyWhatAlwaysHasAllowed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		start := time.Now()
+		p := &tool.Pipeline{
+			Policy: func(ctx context.Context, c *tool.Invocation) (tool.Verdict, error) {
+				if time.Since(start) > 0 {
+					return tool.Verdict{Action: tool.Deny}, nil
+				}
+				return askAlways(ctx, c)
+			},
+			Approve: func(context.Context, tool.Question) (tool.Answer, error) {
+				time.Sleep(time.Second)
+				return tool.Answer{Allow: true, Session: true}, nil
+			},
+		}
+		results := run(t, p, newSet(t, external(t, "print", plan.Free())), calls("print", "print")...)
+		assert.Equal(t, []tool.Code{tool.Denied, tool.Denied}, codes(results))
+	})
+}
+
+// answerLate pauses one call of print, and returns its resumption with an answer.
+func answerLate(t *testing.T, p *tool.Pipeline, tools tool.Tools, a tool.Answer) tool.Resumption {
+	results, err := p.Run(t.Context(), tools, calls("print"))
+	require.ErrorIs(t, err, tool.ErrPending)
+	answers := map[string]tool.Answer{results[0].Pending.Question: a}
+	return tool.Resumption{Calls: calls("print"), Results: stored(t, results), Answers: answers, Take: take}
+}
+
+func TestT17ALateApprovalHandsNothingOutInAnotherScope(t *testing.T) {
+	version := 1
+	p := &tool.Pipeline{
+		Approve: later,
+		Policy: func(context.Context, *tool.Invocation) (tool.Verdict, error) {
+			return tool.Verdict{Action: tool.Ask, Scope: fmt.Sprint(version)}, nil
+		},
+		Observe: func(_ context.Context, e tool.Event) error {
+			if e.Stage == tool.Answered {
+				version++
+			}
+			return nil
+		},
+	}
+	tools := newSet(t, external(t, "print", plan.Free()))
+	results, err := p.Resume(t.Context(), tools, answerLate(t, p, tools, tool.Answer{Allow: true}))
+	require.NoError(t, err)
+	assert.Equal(t, tool.Denied, results[0].Code)
+}
+
+func TestT17AToolThatReplacesAnExternalOneDoesNotRepeatItsWork(t *testing.T) {
+	p := &tool.Pipeline{Approve: later}
+	r := answerLate(t, p, newSet(t, external(t, "print", plan.Free())), tool.Answer{Result: new(tool.Text("printed"))})
+	ran := false
+	local := free(t, "print", func(ctx context.Context) (string, error) {
+		ran = true
+		return done(ctx)
+	})
+	results, err := p.Resume(t.Context(), newSet(t, local), r)
+	require.NoError(t, err)
+	assert.Equal(t, []string{"printed"}, texts(results))
+	assert.False(t, ran)
+}
+
+func TestT17ACallThatIsOutWithoutAResultMayHaveHadAnEffect(t *testing.T) {
+	printed, jam := new(tool.Text("printed")), errors.New("paper jam")
+	for name, c := range map[string]struct {
+		answer tool.Answer
+		err    error
+		takes  time.Duration // the timeout and the grace period are a minute each
+		nested bool
+		code   tool.Code
+		says   string
+	}{
+		"an error":     {err: jam, code: tool.Interrupted, says: "(paper jam)"},
+		"postponed":    {err: tool.ErrPending, code: tool.Pending, says: "handed out"},
+		"always":       {answer: tool.Answer{Session: true, Result: printed}, code: tool.Pending, says: "handed out"},
+		"an approval":  {answer: tool.Answer{Allow: true}, nested: true, code: tool.Interrupted, says: "about print: the question is an external call"},
+		"a late no":    {takes: 90 * time.Second, code: tool.TimedOut, says: "(it timed out"},
+		"a late error": {answer: tool.Answer{Result: printed}, err: jam, takes: 90 * time.Second, code: tool.TimedOut, says: "(it timed out"},
+		"abandoned":    {takes: time.Hour, code: tool.Interrupted, says: "(it timed out"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var got tool.Result
+			p := &tool.Pipeline{
+				Approve: func(context.Context, tool.Question) (tool.Answer, error) {
+					_, _ = takes(c.takes)(t.Context())
+					return c.answer, c.err
+				},
+				Observe: func(_ context.Context, e tool.Event) error {
+					if e.Stage == tool.Committed && e.Call.Tool.External {
+						got = e.Result
+					}
+					return nil
+				},
+			}
+			tools, message := newSet(t, newTool(t, tool.Spec[none, string]{Name: "print", External: true, RunTimeout: time.Minute})), calls("print")
+			if c.nested {
+				tools, message = newSet(t, program(t, new(tool.Pipeline), tools, message...)), calls("program")
+			}
+			_, err := p.Run(t.Context(), tools, message, exec.GracePeriod(time.Minute))
+			assert.Equal(t, c.code == tool.Pending, errors.Is(err, tool.ErrPending), name)
+			assert.Equal(t, c.code, got.Code, name)
+			assert.Contains(t, got.Text(), c.says, name)
+			assert.Contains(t, got.Text(), "It may have had an effect", name)
+		})
+	}
+}
+
+func TestAWrongAnswerHidesNoCancel(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &tool.Pipeline{Approve: func(context.Context, tool.Question) (tool.Answer, error) { return tool.Answer{Allow: true}, nil }}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		tools := newSet(t, external(t, "print", plan.Free()), free(t, "slow", takes(time.Hour)))
+		_, err := p.Run(ctx, tools, calls("print", "slow"))
+		assert.ErrorIs(t, err, context.DeadlineExceeded)
+		assert.ErrorIs(t, err, tool.ErrPending)
 	})
 }

@@ -14,8 +14,8 @@ import (
 
 // Decoders refuse JSON with more than 10,000 levels. A result adds some to those of its value.
 func TestResultsCanBeDecodedHoweverDeepTheyAre(t *testing.T) {
-	for _, levels := range []int{1000, 8999, 9001, 9999, 10001} {
-		deep := json.RawMessage(strings.Repeat("[", levels) + strings.Repeat("]", levels))
+	for _, levels := range []int{1000, 8999, 9000, 9001, 9999, 10001} {
+		deep := json.RawMessage("[[]," + strings.Repeat("[", levels-1) + strings.Repeat("]", levels))
 		s := newSet(t, newTool(t, tool.Spec[none, json.RawMessage]{Name: "t", Run: func(context.Context, none) (json.RawMessage, error) { return deep, nil }}))
 		results := run(t, new(tool.Pipeline), s, calls("t")...)
 		data, err := json.Marshal(results)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -107,6 +109,63 @@ func TestCallsOfASubAgent(t *testing.T) {
 	assert.Equal(t, []string{"done"}, texts(run(t, outer, tools, calls("program")...)))
 }
 
+func TestAnySettingButThoseForQuestionsReplacesTheOuterPipeline(t *testing.T) {
+	masks := func(context.Context, *tool.Invocation, tool.Result) (tool.Result, error) {
+		return tool.Text("masked"), nil
+	}
+	outer := &tool.Pipeline{Review: func(_ context.Context, c *tool.Invocation, r tool.Result) (tool.Result, error) {
+		if c.Call.Name == "read" {
+			return tool.Text("outer"), nil
+		}
+		return r, nil
+	}}
+	for inner, want := range map[*tool.Pipeline]string{
+		{Review: masks}: "masked",
+		{Middleware: []tool.Middleware{Timeout(time.Hour)}}: "done",
+		{Budget: tool.Budget{Files: 1}}:                     "done",
+		{SkipDependents: true}:                              "done",
+		{RepairArguments: true}:                             "done",
+		{Approve: later, AskWhen: tool.AskFirst}:            "outer",
+	} {
+		subAgent := program(t, inner, newSet(t, free(t, "read", done)), calls("read")...)
+		assert.Equal(t, want, run(t, outer, newSet(t, subAgent), calls("program")...)[0].Text(), "%+v", inner)
+	}
+}
+
+func TestApprovalTimeCountsOnlyTheWaitsForAnswers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tools := newSet(t, actTool(t), external(t, "print", plan.Free()))
+		approved := acts(act{Alone: true, Answer: "yes", Takes: time.Hour})
+		require.NoError(t, tools.Swap(nil, program(t, new(tool.Pipeline), tools, approved...)))
+		p := postponing()
+		p.Approve = func(_ context.Context, q tool.Question) (tool.Answer, error) {
+			time.Sleep(time.Second)
+			return tool.Answer{Allow: !q.External}, nil
+		}
+		l, err := p.Open(t.Context(), tools)
+		require.NoError(t, err)
+		_, err = l.Submit(append(calls("print", "print", "program"), approved...), nil)
+		require.NoError(t, err)
+		require.NoError(t, l.Close())
+		assert.Equal(t, 3*time.Second, l.ApprovalTime(), "the two prints wait together")
+	})
+}
+
+func TestCallsShareASubmissionUntilAResultIsSeen(t *testing.T) {
+	which := free(t, "which", func(ctx context.Context) (string, error) { return fmt.Sprint(tool.InvocationOf(ctx).Submission), nil })
+	calledWith := map[string][]int{}
+	for range 2 {
+		l, err := new(tool.Pipeline).Open(t.Context(), newSet(t, which))
+		require.NoError(t, err)
+		for _, seen := range []int{0, 0, 1} {
+			_, err = l.SubmitAfter(seen, calls("which"), func(i int, r tool.Result) { calledWith[r.Text()] = append(calledWith[r.Text()], i) })
+			require.NoError(t, err)
+		}
+		require.NoError(t, l.Close())
+	}
+	assert.ElementsMatch(t, [][]int{{0, 1}, {2}, {0, 1}, {2}}, slices.Collect(maps.Values(calledWith)))
+}
+
 // Calls that come while others run get their results in order.
 func TestLane(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -182,6 +241,18 @@ func TestFinish(t *testing.T) {
 	require.ErrorContains(t, err, "disk full")
 	_, err = p.Finish(t.Context(), newSet(t), calls("a", "b"), []tool.Result{big}, 0)
 	require.Error(t, err)
+}
+
+func TestFinishChecksItsInputAndLeavesItAlone(t *testing.T) {
+	for _, c := range []struct {
+		results, committed int
+		fits               bool
+	}{{1, 0, true}, {1, 1, true}, {1, -1, false}, {1, 2, false}, {2, 0, false}} {
+		given := slices.Repeat([]tool.Result{{Code: tool.NotRun}}, c.results)
+		_, err := new(tool.Pipeline).Finish(t.Context(), newSet(t), calls("a"), given, c.committed)
+		assert.Equal(t, c.fits, err == nil, c)
+		assert.Equal(t, tool.Result{Code: tool.NotRun}, given[0])
+	}
 }
 
 func TestFinishReviewsTheTextsOfToolsAndMiddlewareButNoRefusal(t *testing.T) {
@@ -285,7 +356,8 @@ func TestClaimsThatAreRefused(t *testing.T) {
 	outer := newTool(t, tool.Spec[none, string]{Name: "outer",
 		Classify: func(none) (plan.Call, error) { return plan.Writes("a"), nil },
 		Run: func(ctx context.Context, _ none) (string, error) {
-			results, err := tool.Run(ctx, newSet(t, edit(t, newJournal())), edits("b"))
+			results, err := tool.Run(ctx, newSet(t, edit(t, newJournal())), append(edits("b"), call("edit", "{}")))
+			assert.Equal(t, tool.InvalidArguments, results[1].Code, "this call only lacks an argument")
 			return results[0].Text(), err
 		}})
 	results, err := tool.Run(t.Context(), newSet(t, outer), calls("outer"), exec.In(exec.NewDomain()))

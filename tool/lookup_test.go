@@ -136,3 +136,38 @@ func TestT11NoClaimIsHeldDuringQuestionsAndReviews(t *testing.T) {
 		})
 	})
 }
+
+func TestHooksSeeTheLatestClassification(t *testing.T) {
+	for _, c := range []struct {
+		before, after plan.Call
+		err           error // of the first look-up
+	}{
+		{before: plan.Writes("old"), after: plan.Writes("new")},
+		{before: plan.Free(), after: plan.Call{ConcurrencySafe: true, MakesCalls: true}},
+		{before: plan.Free()},
+		{err: errors.New("no such order")},
+	} {
+		class, err := c.before, c.err
+		move := newTool(t, tool.Spec[none, string]{Name: "move", Run: func(ctx context.Context, _ none) (string, error) {
+			class, err = c.after, nil
+			return done(ctx)
+		}})
+		write := newTool(t, tool.Spec[none, string]{Name: "write",
+			ClassifyContext: func(context.Context, none) (plan.Call, error) { return class, err },
+			Run:             func(ctx context.Context, _ none) (string, error) { return done(ctx) }})
+		var judged, reviewed plan.Call
+		p := &tool.Pipeline{
+			Policy: func(_ context.Context, c *tool.Invocation) (tool.Verdict, error) {
+				judged = c.Class
+				return tool.Verdict{Action: tool.Allow}, nil
+			},
+			Review: func(_ context.Context, c *tool.Invocation, r tool.Result) (tool.Result, error) {
+				reviewed = c.Class
+				return r, nil
+			},
+		}
+		assert.Equal(t, []string{"done", "done"}, texts(run(t, p, newSet(t, move, write), calls("move", "write")...)))
+		assert.Equal(t, c.after, judged)
+		assert.Equal(t, c.after, reviewed)
+	}
+}

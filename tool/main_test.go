@@ -3,11 +3,13 @@ package tool_test
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -88,4 +90,13 @@ func codes(results []tool.Result) []tool.Code {
 		out[i] = r.Code
 	}
 	return out
+}
+
+// busyDomain returns a domain in which another conversation writes a key until the bubble ends.
+func busyDomain(t *testing.T, key string) exec.Option {
+	domain := exec.In(exec.NewDomain())
+	hold := func(ctx context.Context, _ int) (string, error) { return takes(time.Hour)(ctx) }
+	go exec.Run(t.Context(), []plan.Call{plan.Writes(key)}, hold, domain)
+	synctest.Wait()
+	return domain
 }

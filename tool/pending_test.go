@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -90,13 +91,7 @@ func TestT12ARestartAtEveryQuestionGivesTheSerialResults(t *testing.T) {
 			results, err := pipeline(session).Run(t.Context(), tools, message, opts...)
 			answered := map[int]bool{}
 			for errors.Is(err, tool.ErrPending) {
-				var open []int
-				for i, r := range results {
-					if r.Pending != nil && r.Pending.Question != "" {
-						open = append(open, i)
-					}
-				}
-				i := rapid.SampledFrom(open).Draw(t, "answered")
+				i := rapid.SampledFrom(openQuestions(results)).Draw(t, "answered")
 				require.False(t, answered[i], "asked twice")
 				answered[i] = true
 				answers := map[string]tool.Answer{results[i].Pending.Question: answerTo(results[i].Pending.Reason)}
@@ -214,6 +209,7 @@ func TestABadResumptionTakesNothing(t *testing.T) {
 		"Pending is missing":     func(r *tool.Resumption) { r.Results[1].Pending = nil },
 		"unexpected end":         func(r *tool.Resumption) { r.Results[1].Pending.State = []byte("{") },
 		"call 4 of 3":            func(r *tool.Resumption) { r.Results[1].Pending.State = []byte(`{"precedents":[{"call":3}]}`) },
+		"call 0 of 3":            func(r *tool.Resumption) { r.Results[1].Pending.State = []byte(`{"precedents":[{"call":-1}]}`) },
 		"no such question":       func(r *tool.Resumption) { r.Answers[""] = tool.Answer{Allow: true} },
 	} {
 		r := paused(t, tools, tool.Answer{Allow: true})
@@ -373,4 +369,69 @@ func TestAQuestionIsClosedWhenThePolicyLetsItsCallStart(t *testing.T) {
 		assert.NotErrorIs(t, err, tool.ErrPending)
 		assert.Equal(t, tool.NotRun, results[1].Code)
 	})
+}
+
+// The first question stays open, and the call of the second one waits for another conversation.
+func TestAnApprovedCallEndsWithItsOwnTimeoutButNotWithTheRequest(t *testing.T) {
+	for timeout, want := range map[time.Duration]tool.Code{0: tool.Pending, time.Second: tool.NotRun} {
+		synctest.Test(t, func(t *testing.T) {
+			tools := newSet(t, newTool(t, tool.Spec[act, string]{Name: "act", Classify: act.class, Timeout: timeout,
+				Run: func(ctx context.Context, _ act) (string, error) { return done(ctx) }}))
+			r := allowingFirst(t, postponing(), tools, act{Writes: "a", Answer: "yes"}, act{Writes: "b", Answer: "yes"})
+			r.Answers = map[string]tool.Answer{r.Results[1].Pending.Question: {Allow: true}}
+			request, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			results, err := postponing().Resume(request, tools, r, busyDomain(t, "b"))
+			assert.ErrorIs(t, err, tool.ErrPending)
+			assert.Equal(t, []tool.Code{tool.Pending, want}, codes(results))
+		})
+	}
+}
+
+func TestT12ClaimsThatGrowAroundAPauseKeepTheModelsOrder(t *testing.T) {
+	for name, c := range map[string]struct {
+		message         []act // only the last call needs an approval
+		paused, resumed []tool.Code
+	}{
+		"it now depends on a failure": {
+			[]act{{Writes: "a", Takes: 1, Fails: true}, {Writes: "b", Later: "a", Answer: "yes"}},
+			[]tool.Code{"", tool.Pending}, []tool.Code{"", tool.NotRun},
+		},
+		"an earlier call now conflicts with it": {
+			[]act{{Writes: "a", Takes: 1}, {Writes: "a", Later: "b"}, {Writes: "b", Answer: "yes"}},
+			[]tool.Code{"", "", tool.Pending}, []tool.Code{"", "", ""},
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			p, tools, message := postponing(), newSet(t, actTool(t)), acts(c.message...)
+			p.SkipDependents = c.message[0].Fails
+			results, _ := p.Run(t.Context(), tools, message)
+			require.Equal(t, c.paused, codes(results), name)
+			answers := map[string]tool.Answer{results[len(results)-1].Pending.Question: {Allow: true}}
+			results, err := p.Resume(t.Context(), tools, tool.Resumption{Calls: message, Results: stored(t, results), Answers: answers, Take: take})
+			require.NoError(t, err)
+			assert.Equal(t, c.resumed, codes(results), name)
+		})
+	}
+}
+
+func TestAResumedLaneDeliversAllResultsWithinOneBudget(t *testing.T) {
+	long := strings.Repeat("x", 2000)
+	p, tools := postponing(), newSet(t, actTool(t))
+	p.Budget.Message = 3000
+	p.Review = func(context.Context, *tool.Invocation, tool.Result) (tool.Result, error) { return tool.Text(long), nil }
+	r := allowingFirst(t, p, tools, act{Writes: "a", Answer: "yes"}, act{Writes: "b"})
+
+	finished, err := p.Finish(t.Context(), tools, r.Calls, r.Results, 0)
+	require.NoError(t, err)
+	assert.Equal(t, r.Results, finished, "Finish leaves the question open")
+
+	l, err := p.Open(t.Context(), tools)
+	require.NoError(t, err)
+	var results []tool.Result
+	require.NoError(t, l.Resume(r, func(_ int, r tool.Result) { results = append(results, r) }))
+	require.NoError(t, l.Close())
+	require.Len(t, results, 2)
+	assert.InDelta(t, 950, len(results[0].Text()), 60)
+	assert.Equal(t, long, results[1].Text())
 }

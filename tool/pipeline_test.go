@@ -186,7 +186,7 @@ func TestQuestionsWithoutAnAnswer(t *testing.T) {
 			tool.ApprovalUnavailable, "nobody has given it (no terminal). Nothing was done."},
 		"panic": {func(context.Context, tool.Question) (tool.Answer, error) { panic("no terminal") }, tool.ApprovalUnavailable, "(panic: no terminal)"},
 		"deadline": {func(ctx context.Context, _ tool.Question) (tool.Answer, error) {
-			<-ctx.Done()
+			_, _ = takes(time.Hour)(ctx)
 			return tool.Answer{Allow: true}, nil
 		}, tool.ApprovalUnavailable, "(it timed out after 1m0s)"},
 	} {
@@ -195,9 +195,11 @@ func TestQuestionsWithoutAnAnswer(t *testing.T) {
 				slow := newTool(t, tool.Spec[file, string]{Name: "edit", Timeout: time.Minute, Run: read})
 				p := askAbout(newJournal(), when, yes, "a")
 				p.Approve = c.approve
-				r := run(t, p, newSet(t, slow), edits("a")...)[0]
-				assert.Equal(t, c.code, r.Code, "%s %v", name, when)
-				assert.Contains(t, r.Text(), c.says, name)
+				for _, message := range [][]tool.Call{edits("a"), edits("a", "b")} {
+					r := run(t, p, newSet(t, slow), message...)[0]
+					assert.Equal(t, c.code, r.Code, "%s %v", name, when)
+					assert.Contains(t, r.Text(), c.says, name)
+				}
 			})
 		}
 	}
@@ -363,6 +365,22 @@ func TestReviewThatChangesTheContent(t *testing.T) {
 	}
 }
 
+func TestT6AReviewCanNeitherDenyARunNorSpoilTheLog(t *testing.T) {
+	for _, reviewed := range []tool.Result{
+		{Code: tool.Denied},
+		{Code: tool.Denied, Content: tool.Text(" ").Content},
+		{Code: tool.Pending, Pending: &tool.PendingCall{Question: "q"}},
+		{Meta: []byte("{")},
+	} {
+		p := &tool.Pipeline{Review: func(context.Context, *tool.Invocation, tool.Result) (tool.Result, error) { return reviewed, nil }}
+		r := stored(t, run(t, p, newSet(t, free(t, "pay", done)), calls("pay")...))[0]
+		assert.Equal(t, tool.Withheld, r.Code)
+		assert.True(t, r.IsError)
+		assert.Nil(t, r.Pending)
+		assert.Contains(t, r.Text(), "pay has run")
+	}
+}
+
 func TestObserve(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		j := []*journal{newJournal(), newJournal(), newJournal()}
@@ -410,4 +428,18 @@ func TestObserverThatFails(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAWaitThatCannotBeRecordedStopsItsMessage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &tool.Pipeline{Observe: func(_ context.Context, e tool.Event) error {
+			if e.Stage == tool.Waiting {
+				return assert.AnError
+			}
+			return nil
+		}}
+		results, err := p.Run(t.Context(), newSet(t, edit(t, newJournal())), edits("a", "a"))
+		assert.ErrorIs(t, err, assert.AnError)
+		assert.Equal(t, tool.NotRun, results[1].Code)
+	})
 }

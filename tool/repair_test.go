@@ -63,6 +63,24 @@ func TestT10Repairs(t *testing.T) {
 	}
 }
 
+func TestT10ARepairAcceptsNoBrokenOrOversizedArguments(t *testing.T) {
+	p, tools := &tool.Pipeline{RepairArguments: true}, echoes(t, manyTypes, true)
+	deep := `{"a":` + strings.Repeat("[", 999) + strings.Repeat("]", 999) + `}`
+	for _, given := range []string{`{"n":"2"`, `{"n":"2"} {}`, `{"n":null,"n":2}`, `{"map":` + strconv.Quote(deep) + `}`} {
+		assert.Equal(t, tool.InvalidArguments, run(t, p, tools, call("t", given))[0].Code, "%.40s", given)
+	}
+}
+
+func TestT10TheArgumentsOfAnUnknownToolStayAsTheyAre(t *testing.T) {
+	var observed string
+	p := &tool.Pipeline{RepairArguments: true, Observe: func(_ context.Context, e tool.Event) error {
+		observed = string(e.Call.Arguments)
+		return nil
+	}}
+	assert.Equal(t, tool.UnknownTool, run(t, p, newSet(t), call("t", `{"n":"2"}`))[0].Code)
+	assert.Equal(t, `{"n":"2"}`, observed)
+}
+
 func TestT10SchemasThatDoNotCompile(t *testing.T) {
 	tools := echoes(t, `{"type":"object","properties":{"n":{"type":"integer"},"odd":{"type":"int","pattern":"(?=x)"},
 		"far":{"$ref":"other.json"},"clear":{"type":"string","nullable":true},
@@ -105,9 +123,13 @@ func TestT10AllSeeTheSameArguments(t *testing.T) {
 func TestLimitsOfMessagesAndArguments(t *testing.T) {
 	_, err := tool.ParseCalls(make([]byte, tool.MaxMessage+1))
 	assert.ErrorContains(t, err, "the limit is 64 MiB")
+	_, err = tool.ParseCalls(make([]byte, tool.MaxMessage))
+	assert.ErrorContains(t, err, "invalid character")
 	tools := echoes(t, manyTypes, false)
 	_, errs := tool.Classify(tools, []tool.Call{call("t", strings.Repeat("x", 32<<20+1))})
 	assert.ErrorContains(t, errs[0], "the limit is 32 MiB")
+	_, errs = tool.Classify(tools, []tool.Call{call("t", strings.Repeat("x", 32<<20))})
+	assert.ErrorContains(t, errs[0], "invalid character")
 	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
 		return
 	}

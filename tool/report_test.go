@@ -24,7 +24,7 @@ func TestReport(t *testing.T) {
 		run(t, p, newSet(t, free(t, "build", func(ctx context.Context) (string, error) {
 			tool.Report(ctx, "1 of 3")
 			tool.Report(ctx, "2 of 3") // at once: a log must not grow with every step of a tool
-			time.Sleep(time.Second)
+			time.Sleep(time.Second / 10)
 			tool.Report(ctx, "3 of 3")
 			go func() {
 				time.Sleep(time.Second)

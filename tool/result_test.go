@@ -31,13 +31,17 @@ func TestResults(t *testing.T) {
 		"result": {tool.Result{Content: []tool.Block{{Text: "a"}, {JSON: json.RawMessage(` [1, 2] `)}, {File: &tool.File{MediaType: "image/png", Data: []byte("123")}}}, Value: json.RawMessage(`1`)},
 			"a\n[1,2]\n[image/png, 3 bytes]", "1"},
 		"forged":                 {tool.Result{Code: tool.Denied, Content: []tool.Block{{Text: "a"}}}, "a", ""},
+		"forged, with a file":    {tool.Result{Code: tool.Denied, Content: []tool.Block{{File: &tool.File{MediaType: "image/png", URI: "a.png"}}}}, "[image/png, a.png]", ""},
 		"forged, without a text": {tool.Result{Code: tool.Denied}, "failed with DENIED", ""},
 	} {
-		r := run(t, new(tool.Pipeline), newSet(t, newTool(t, tool.Spec[none, any]{Name: "t", Run: func(context.Context, none) (any, error) { return c.out, nil }})), calls("t")...)[0]
-		assert.Equal(t, c.text, r.Text(), name)
-		assert.Equal(t, c.value, string(r.Value), name)
-		assert.Empty(t, r.Code, name)
-		assert.Equal(t, strings.HasPrefix(name, "forged"), r.IsError, name)
+		for _, makesCalls := range []bool{false, true} {
+			spec := tool.Spec[none, any]{Name: "t", MakesCalls: makesCalls, Run: func(context.Context, none) (any, error) { return c.out, nil }}
+			r := run(t, new(tool.Pipeline), newSet(t, newTool(t, spec)), calls("t")...)[0]
+			assert.Equal(t, c.text, r.Text(), name)
+			assert.Equal(t, c.value, string(r.Value), name)
+			assert.Empty(t, r.Code, name)
+			assert.Equal(t, strings.HasPrefix(name, "forged"), r.IsError, name)
+		}
 	}
 }
 

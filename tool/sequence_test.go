@@ -2,10 +2,13 @@ package tool_test
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/semaphore"
 	"pgregory.net/rapid"
@@ -86,6 +89,99 @@ func TestT9ARejectionCountsForOneMessageOfALane(t *testing.T) {
 			}, exec.Admit(plan.NewKeyed))
 			require.NoError(t, err)
 			require.Equal(t, []int{0, 1, 2}, asked)
+		})
+	}
+}
+
+// expectedQuestions returns the calls that a person is asked about, if no change depends on another.
+func expectedQuestions(message []act, allowedBefore string) (asked []int) {
+	allowed := map[string]bool{allowedBefore: true}
+	for i, a := range message {
+		if a.Answer == "" || allowed[a.Scope] {
+			continue
+		}
+		asked = append(asked, i)
+		if a.Answer == "no" {
+			clear(allowed)
+		}
+		allowed[a.Scope] = a.Answer == "always"
+	}
+	return asked
+}
+
+func openQuestions(results []tool.Result) (open []int) {
+	for i, r := range results {
+		if r.Pending != nil && r.Pending.Question != "" {
+			open = append(open, i)
+		}
+	}
+	return open
+}
+
+func TestT9ARejectionEndsAlwaysForLaterCallsEvenAfterARestart(t *testing.T) {
+	tools := newSet(t, actTool(t))
+	rapid.Check(t, func(t *rapid.T) {
+		var all []act
+		for _, key := range "abcdefgh" {
+			if rapid.Bool().Draw(t, "waits for a read") {
+				all = append(all, act{Reads: string(key), Takes: time.Second})
+			}
+			all = append(all, act{
+				Writes: string(key),
+				Scope:  rapid.SampledFrom([]string{"x", "y"}).Draw(t, "scope"),
+				Answer: rapid.SampledFrom([]string{"no", "yes", "always"}).Draw(t, "answer"),
+			})
+		}
+		var asked []int
+		p, session := careful(&asked), new(tool.Session)
+		session.Allow(tools.Lookup("act"), "x")
+		p.Session = func(context.Context) *tool.Session { return session }
+		p.AskWhen = tool.AskWhen(rapid.IntRange(0, 2).Draw(t, "when"))
+		if rapid.Bool().Draw(t, "late") {
+			p.Approve = later
+		}
+		rapid.SyncTest(t, func(t *rapid.T) {
+			message := acts(all...)
+			results, err := p.Run(t.Context(), tools, message)
+			for errors.Is(err, tool.ErrPending) {
+				i := slices.Index(codes(results), tool.Pending)
+				require.Equal(t, []int{i}, openQuestions(results))
+				require.NotContains(t, asked, i)
+				asked = append(asked, i)
+				answer := tool.Answer{Allow: all[i].Answer != "no", Session: all[i].Answer == "always"}
+				answers := map[string]tool.Answer{results[i].Pending.Question: answer}
+				r := tool.Resumption{Calls: message, Results: stored(t, results), Answers: answers, Take: take}
+				results, err = p.Resume(t.Context(), tools, r)
+			}
+			require.NoError(t, err)
+			require.Equal(t, expectedQuestions(all, "x"), asked)
+		})
+	})
+}
+
+// The last call is pending before anybody is asked, because it follows the external one.
+func TestT9LateQuestionsKeepTheirOrderBesideAnExternalCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, tools := careful(nil), newSet(t, actTool(t), external(t, "scan", plan.Writes("s")))
+		p.Approve = later
+		changes := acts(act{Reads: "a", Takes: time.Second}, act{Writes: "a", Answer: "yes"}, act{Writes: "b", Answer: "yes"}, act{Writes: "s"})
+		results, err := p.Run(t.Context(), tools, append(calls("scan"), changes...), exec.Admit(plan.NewKeyed))
+		require.ErrorIs(t, err, tool.ErrPending)
+		assert.Equal(t, []int{0, 2}, openQuestions(results))
+	})
+}
+
+func TestAQuestionWaitsForEarlierDecisionsButNotForTheirCalls(t *testing.T) {
+	for answer, want := range map[string][]int{"": {1}, "yes": {0, 1}} {
+		synctest.Test(t, func(t *testing.T) {
+			tools := newSet(t, actTool(t))
+			request, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			var asked []int
+			message := acts(act{Writes: "a", Answer: answer}, act{Writes: "b", Answer: "yes"})
+			results, _ := careful(&asked).Run(request, tools, message, busyDomain(t, "a"))
+			assert.Equal(t, want, asked)
+			assert.Equal(t, []tool.Code{tool.NotRun, ""}, codes(results))
 		})
 	}
 }

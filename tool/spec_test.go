@@ -60,6 +60,15 @@ func TestNewRefuses(t *testing.T) {
 	}
 }
 
+func TestNewRefusesWhatAnExternalToolWouldIgnore(t *testing.T) {
+	for _, s := range []tool.Spec[file, string]{
+		{Run: read}, {Render: func(file, string) []tool.Block { return nil }}, {Failed: func(string) bool { return false }},
+	} {
+		s.Name, s.External = "print", true
+		assert.ErrorContains(t, errorOf(tool.New(s)), "not called if the tool is External")
+	}
+}
+
 func TestSchemasFollowFromTheTypes(t *testing.T) {
 	type input struct {
 		Path  string         `json:"path" jsonschema:"the file"`
@@ -162,6 +171,7 @@ func TestSet(t *testing.T) {
 	c := made("c")
 	require.NoError(t, s.Swap([]string{"a", "unknown"}, c))
 	<-changed
+	assert.NotEqual(t, changed, s.Changed(), "the next change has yet to come")
 	assert.Equal(t, []*tool.Tool{b, c}, s.List())
 
 	only := tool.Filter(s, func(t *tool.Tool) bool { return t.Name != "b" })

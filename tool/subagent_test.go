@@ -2,12 +2,14 @@ package tool_test
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"testing/synctest"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
 
@@ -70,5 +72,20 @@ func TestAProgramDoesNotGoOnAfterAPausedSubAgent(t *testing.T) {
 		run(t, new(tool.Pipeline), newSet(t, program), calls("program")...)
 		require.Equal(t, []tool.Code{"", tool.NotRun}, codes(ofProgram))
 		assert.Contains(t, ofProgram[1].Text(), "its sub-agent waits for an approval")
+	})
+}
+
+func TestT15APausedSubAgentStopsOnlyLaterCallsThatConflict(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		manager := newTool(t, tool.Spec[none, []tool.Result]{
+			Name: "manager", MakesCalls: true,
+			Classify: func(none) (plan.Call, error) { return plan.Writes("b"), nil },
+			Run: func(ctx context.Context, _ none) ([]tool.Result, error) {
+				return tool.Run(ctx, newSet(t, pausingClerk(t)), calls("clerk"))
+			},
+		})
+		before, after := acts(act{Writes: "a", Takes: 1}, act{Writes: "a", Later: "b"}), acts(act{Reads: "a"}, act{Reads: "b"})
+		results := run(t, new(tool.Pipeline), newSet(t, actTool(t), manager), slices.Concat(before, calls("manager"), after)...)
+		assert.Equal(t, []tool.Code{"", "", "", "", tool.NotRun}, codes(results))
 	})
 }

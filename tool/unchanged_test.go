@@ -51,6 +51,15 @@ func TestT16ACallThatAHookHasChangedDoesNotRun(t *testing.T) {
 				}
 			}}}
 		},
+		"middleware, beside a copy": func(change func(*tool.Invocation)) *tool.Pipeline {
+			return &tool.Pipeline{Middleware: []tool.Middleware{func(next tool.Handler) tool.Handler {
+				return func(ctx context.Context, c *tool.Invocation) (tool.Result, error) {
+					before := *c
+					change(c)
+					return next(ctx, &before)
+				}
+			}}}
+		},
 		"policy": func(change func(*tool.Invocation)) *tool.Pipeline {
 			return &tool.Pipeline{Policy: func(_ context.Context, c *tool.Invocation) (tool.Verdict, error) {
 				change(c)
