@@ -92,7 +92,7 @@ func codes(results []tool.Result) []tool.Code {
 	return out
 }
 
-// busyDomain returns a domain in which another conversation writes a key until the bubble ends.
+// busyDomain returns a domain in which another conversation writes a key for an hour.
 func busyDomain(t *testing.T, key string) exec.Option {
 	domain := exec.In(exec.NewDomain())
 	hold := func(ctx context.Context, _ int) (string, error) { return takes(time.Hour)(ctx) }

@@ -371,12 +371,35 @@ func TestAQuestionIsClosedWhenThePolicyLetsItsCallStart(t *testing.T) {
 	})
 }
 
+func actsWithin(t *testing.T, timeout time.Duration) *tool.Set {
+	body := func(ctx context.Context, _ act) (string, error) { return done(ctx) }
+	return newSet(t, newTool(t, tool.Spec[act, string]{Name: "act", Classify: act.class, Timeout: timeout, Run: body}))
+}
+
+// Without a policy, both calls may run, and wait for another conversation.
+func TestCancellingOneResumedCallClosesItsQuestion(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tools := actsWithin(t, time.Hour)
+		r := paused(t, tools, tool.Answer{})
+		r.Answers = nil
+		request, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		l, err := new(tool.Pipeline).Open(request, tools, busyDomain(t, "a"))
+		require.NoError(t, err)
+		var results []tool.Result
+		require.NoError(t, l.Resume(r, func(_ int, r tool.Result) { results = append(results, r) }))
+		synctest.Wait()
+		l.Cancel(0, errors.New("not needed"))
+		assert.ErrorIs(t, l.Close(), context.DeadlineExceeded)
+		assert.Equal(t, []tool.Code{tool.NotRun, tool.NotRun, ""}, codes(results))
+	})
+}
+
 // The first question stays open, and the call of the second one waits for another conversation.
 func TestAnApprovedCallEndsWithItsOwnTimeoutButNotWithTheRequest(t *testing.T) {
 	for timeout, want := range map[time.Duration]tool.Code{0: tool.Pending, time.Second: tool.NotRun} {
 		synctest.Test(t, func(t *testing.T) {
-			tools := newSet(t, newTool(t, tool.Spec[act, string]{Name: "act", Classify: act.class, Timeout: timeout,
-				Run: func(ctx context.Context, _ act) (string, error) { return done(ctx) }}))
+			tools := actsWithin(t, timeout)
 			r := allowingFirst(t, postponing(), tools, act{Writes: "a", Answer: "yes"}, act{Writes: "b", Answer: "yes"})
 			r.Answers = map[string]tool.Answer{r.Results[1].Pending.Question: {Allow: true}}
 			request, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -201,3 +201,9 @@ func TestToolsOfTheSameTypesShareNothingThatCanChange(t *testing.T) {
 	results := run(t, new(tool.Pipeline), tools, call("a", `{"number":0}`), call("b", `{"number":0}`))
 	assert.Equal(t, []tool.Code{tool.InvalidArguments, ""}, codes(results))
 }
+
+func TestAPointerTakesTheSameArgumentsAsItsTarget(t *testing.T) {
+	raw, err := echoOf[*json.RawMessage](`{"type":"object"}`)
+	require.NoError(t, err)
+	assert.Equal(t, `{"a":1}`, run(t, new(tool.Pipeline), newSet(t, raw), call("echo", `{"a":1}`))[0].Text())
+}

@@ -5,10 +5,12 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -88,4 +90,26 @@ func TestT15APausedSubAgentStopsOnlyLaterCallsThatConflict(t *testing.T) {
 		results := run(t, new(tool.Pipeline), newSet(t, actTool(t), manager), slices.Concat(before, calls("manager"), after)...)
 		assert.Equal(t, []tool.Code{"", "", "", "", tool.NotRun}, codes(results))
 	})
+}
+
+// A wait for a mutex would hang a bubble, so this test runs in real time.
+func TestAnAbandonedSubAgentCanStillEnd(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	wake, inner := make(chan struct{}), make(chan []tool.Result)
+	deaf := free(t, "deaf", func(ctx context.Context) (string, error) {
+		cancel()
+		<-wake
+		results, err := tool.Run(ctx, newSet(t, free(t, "t", done)), calls("t"))
+		inner <- results
+		return "", err
+	})
+	results, _ := tool.Run(ctx, newSet(t, deaf), calls("deaf"), exec.GracePeriod(time.Millisecond))
+	assert.Equal(t, tool.Abandoned, results[0].Code)
+	close(wake)
+	select {
+	case results := <-inner:
+		assert.Equal(t, []tool.Code{tool.NotRun}, codes(results))
+	case <-time.After(time.Minute):
+		t.Error("its message does not end")
+	}
 }
