@@ -159,4 +159,6 @@ func TestLongerTimesAreExplainedWithoutBlame(t *testing.T) {
 	ofAnotherAgent := ReplayWith(slices.Values([]*transcript.Message{overtaken}), 8, 0, declared)
 	assert.Regexp(t, `may write\.$`, lastSentence(ofAnotherAgent))
 	assert.Contains(t, lastSentence(replayOwn(declared, overtaken)), "one that waited for an answer")
+	harmless := message("3", "get a 60 61", "get b 0 1")
+	assert.NotContains(t, lastSentence(replayOwn(declared, harmless)), "longer")
 }
