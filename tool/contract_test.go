@@ -44,6 +44,7 @@ func TestT2DoubtsMakeACallExclusive(t *testing.T) {
 		"error":      func(file) (plan.Call, error) { return plan.Free(), errors.New("no such directory") },
 		"panic":      func(file) (plan.Call, error) { panic("out of range") },
 		"empty_key":  func(file) (plan.Call, error) { return plan.Writes("a", ""), nil },
+		"both":       func(file) (plan.Call, error) { return plan.Writes(""), errors.New("no such order") },
 		"free":       func(file) (plan.Call, error) { return plan.Free(), nil },
 		"writes":     func(in file) (plan.Call, error) { return plan.Writes(in.Path), nil },
 	} {
@@ -58,6 +59,7 @@ func TestT2DoubtsMakeACallExclusive(t *testing.T) {
 		"error":      {why: "no such directory"},
 		"panic":      {why: "panic: out of range"},
 		"empty_key":  {why: "a claim has an empty key"},
+		"both":       {why: "no such order"},
 		"unknown":    {why: "there is no such tool"},
 		"free":       {class: plan.Free()},
 		"writes":     {class: plan.Writes("a")},

@@ -18,6 +18,7 @@ func TestTheModelLearnsThatACallHasRunBeforeMiddlewareFailed(t *testing.T) {
 	succeeds := func() (tool.Result, error) { return tool.Text("paid"), nil }
 	fails := func() (tool.Result, error) { return tool.Result{}, errors.New("down") }
 	declines := func() (tool.Result, error) { return tool.Result{IsError: true}, nil }
+	denies := func() (tool.Result, error) { return tool.Result{Code: tool.Denied}, errors.New("down") }
 	rollsBack := func() (tool.Result, error) {
 		return tool.Result{Code: tool.Withheld, Content: tool.Text("The payment was rolled back.").Content}, nil
 	}
@@ -34,6 +35,7 @@ func TestTheModelLearnsThatACallHasRunBeforeMiddlewareFailed(t *testing.T) {
 		"a write":          {class: plan.Writes("k"), runs: once, middleware: fails, want: "down" + warning},
 		"no claims":        {class: plan.Free(), runs: once, middleware: fails, want: "down" + warning},
 		"an error result":  {runs: once, middleware: declines, want: "it failed, and did not say why" + warning},
+		"a code beside it": {runs: once, middleware: denies, want: "down" + warning},
 		"one good run":     {runs: []step{fails, succeeds, fails}, middleware: fails, want: "down" + warning},
 		"a cancel":         {cancels: true, runs: once, middleware: fails, want: "down" + warning},
 		"a read":           {class: plan.Reads("k"), runs: once, middleware: fails, want: "down"},

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -87,6 +88,24 @@ func TestT17OutsideWorkRepeatsTheLookUpsThatItCanHaveChanged(t *testing.T) {
 			assert.Equal(t, c.lookups, lookups.Load(), name)
 		})
 	}
+}
+
+// The edit is classified again when the last call passes it, and once more when it starts.
+func TestE20OutsideWorkRepeatsALookUpOnlyOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var lookups atomic.Int32
+		edit := newTool(t, tool.Spec[file, string]{Name: "edit", Run: read,
+			ClassifyContext: func(context.Context, file) (plan.Call, error) {
+				lookups.Add(1)
+				return plan.Writes("a", "b"), nil
+			}})
+		tools := newSet(t, actTool(t), external(t, "move", plan.Writes("a")), edit)
+		message := slices.Concat(calls("move"), acts(act{Reads: "b", Takes: time.Hour}), edits("a"),
+			acts(act{Writes: "c", Takes: time.Minute}, act{Writes: "c"}))
+		_, err := answering(tool.Text("moved")).Run(t.Context(), tools, message, exec.Admit(plan.NewKeyed))
+		require.NoError(t, err)
+		assert.EqualValues(t, 2, lookups.Load())
+	})
 }
 
 func TestT17AlwaysWaitsForAQuestionBehindAnExternalCall(t *testing.T) {

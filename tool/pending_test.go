@@ -411,7 +411,7 @@ func TestAnApprovedCallEndsWithItsOwnTimeoutButNotWithTheRequest(t *testing.T) {
 	}
 }
 
-func TestT12ClaimsThatGrowAroundAPauseKeepTheModelsOrder(t *testing.T) {
+func TestT12ACallWhoseClaimsGrowDependsOnlyOnEarlierOnes(t *testing.T) {
 	for name, c := range map[string]struct {
 		message         []act // only the last call needs an approval
 		paused, resumed []tool.Code

@@ -185,3 +185,23 @@ func TestAQuestionWaitsForEarlierDecisionsButNotForTheirCalls(t *testing.T) {
 		})
 	}
 }
+
+// With the higher limit, the program runs while the write before it is undecided.
+func TestT9AlwaysCountsForTheRestOfAProgram(t *testing.T) {
+	for _, limit := range []int{1, 8} {
+		synctest.Test(t, func(t *testing.T) {
+			tools, change := newSet(t, actTool(t)), acts(act{Writes: "b", Answer: "always"})
+			script := newTool(t, tool.Spec[none, []tool.Result]{Name: "script", MakesCalls: true,
+				Classify: func(none) (plan.Call, error) { return plan.Writes("b"), nil },
+				Run: func(ctx context.Context, _ none) ([]tool.Result, error) {
+					return runAll(ctx, new(tool.Pipeline), tools, [][]tool.Call{change, change})
+				}})
+			require.NoError(t, tools.Swap(nil, script))
+			var asked []int
+			message := append(acts(act{Reads: "a", Takes: time.Hour}, act{Writes: "a"}), calls("script")...)
+			_, err := careful(&asked).Run(t.Context(), tools, message, exec.Admit(plan.NewKeyed), exec.Limit(limit))
+			require.NoError(t, err)
+			assert.Equal(t, []int{0}, asked, "limit %d", limit)
+		})
+	}
+}
