@@ -5,7 +5,7 @@ go 1.26.1
 require (
 	github.com/chromedp/cdproto v0.159.0
 	github.com/chromedp/chromedp v0.23.0
-	github.com/keywave-go/keywave v0.0.0-20261230200104-4a2df83a7d20
+	github.com/keywave-go/keywave v0.0.0-20261231020349-6bd68df0dabe
 	github.com/stretchr/testify v1.10.0
 )
 

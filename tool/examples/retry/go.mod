@@ -4,7 +4,7 @@ go 1.26.1
 
 require (
 	github.com/cenkalti/backoff/v5 v5.0.3
-	github.com/keywave-go/keywave v0.0.0-20261230200104-4a2df83a7d20
+	github.com/keywave-go/keywave v0.0.0-20261231020349-6bd68df0dabe
 )
 
 require (
