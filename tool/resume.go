@@ -60,6 +60,9 @@ type Resumption struct {
 // the policy of its call fails, and if its tool is missing. A call with an answer ends then, and
 // the model reads why. An error of Observe ends all calls of the message.
 //
+// Use a pipeline with the hooks and settings of the first run, including Approve. Without Approve,
+// a rejection does not withdraw an earlier "always" as [Pipeline.SkipDependents] describes.
+//
 // All pending calls are classified again, and the policy decides again first. It can still deny a
 // call that a person has allowed, or allow one whose question is open. So ctx must stand for the user
 // whose message this is, whoever has answered. An approval counts only for the tool, the arguments
