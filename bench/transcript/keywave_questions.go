@@ -32,11 +32,11 @@ func isAllowedByAnother(s *session.Step, c *session.Call) bool {
 	})
 }
 
-// arrival returns when a call that has run no longer waited for a person. Any question of its step
-// can have held it up, and no scheduler would have saved that time.
-func arrival(s *session.Step, c *session.Call, questionEnds []time.Time) time.Time {
+// arrival returns the latest of the ends up to the call's start, or else the time of the response.
+// Any question of its step can have held the call up, and no scheduler would have saved that time.
+func arrival(s *session.Step, c *session.Call, ends []time.Time) time.Time {
 	arrived := s.Responded
-	for _, end := range questionEnds {
+	for _, end := range ends {
 		if end.After(arrived) && !end.After(c.Started) {
 			arrived = end
 		}

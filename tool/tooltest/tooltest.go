@@ -70,9 +70,8 @@ type World[W any] struct {
 	// change nothing share a world. The default is 40 for each tool, and the maximum a million.
 	//
 	// The numbers of variations and of concurrent runs follow in proportion. To reach other
-	// records, add Examples instead. The test of writing examples against reading ones does not count
-	// against Pairs. A negative number skips all of these, so that only the examples themselves and
-	// random messages run.
+	// records, add Examples instead. Writing examples are tested against reading ones however small
+	// Pairs is, unless it is negative. Then only the examples themselves and random messages run.
 	Pairs int
 
 	// HintWideClaims logs the tools that seem to claim more than they use. That never fails the
