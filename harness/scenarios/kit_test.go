@@ -310,7 +310,7 @@ func (a *agent) send(s string) {
 		defer a.open.Add(-1)
 		_, _ = a.loop.Ask(user, s) // the log has the error
 	})
-	time.Sleep(time.Millisecond) // until the agent has the message
+	time.Sleep(time.Millisecond) // until the log has the message, which the disk saves later
 }
 
 // steer sends a message of the user for the turn that runs.

@@ -11,10 +11,27 @@ import (
 
 func TestEachMessageHasItsTurn(t *testing.T) {
 	scenario(t, func(t testing.TB, a *agent) {
+		slow := func(ctx) ([]string, error) { time.Sleep(time.Minute); return nil, nil }
+		a.answers = []modelAnswer{slow} // keeps the later messages waiting
+		a.send("one")
+		a.send("two")
+		settle() // or one write saves "two" and "three", and they race for the next turn
+		a.send("three")
+		a.wait()
+		assert.Equal(t, "user one, end done, user two, end done, user three, end done", a.log("user", "end"))
+	})
+}
+
+func TestMessagesThatAreSavedTogetherHaveATurnEach(t *testing.T) {
+	scenario(t, func(t testing.TB, a *agent) {
 		a.send("one")
 		a.send("two")
 		a.send("three")
-		assert.Equal(t, "user one, end done, user two, end done, user three, end done", a.log("user", "end"))
+		eitherOrder := []string{
+			"user one, end done, user two, end done, user three, end done",
+			"user one, end done, user three, end done, user two, end done",
+		}
+		assert.Contains(t, eitherOrder, a.log("user", "end"))
 	})
 }
 
