@@ -139,6 +139,11 @@ func (j *job) ask(ctx context.Context) (ok bool, err error) {
 		return false, nil
 	}
 	defer j.approval.question.leave()
+	// A cancel reaches the calls one by one, so it can end the previous question before ctx is done.
+	if j.lane.ctx.Err() != nil {
+		<-ctx.Done() // or the lane would take the call for a refused one
+		return false, nil
+	}
 	if j.turn.followsPostponed() { // the questions must keep their order
 		j.postpone()
 		return false, nil

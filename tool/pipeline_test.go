@@ -224,6 +224,37 @@ func TestCancelWhileAQuestionIsOpen(t *testing.T) {
 	}
 }
 
+// A slowCancel stretches the moment in which a context has its error, but those derived from it do
+// not. They get it when spread is closed.
+type slowCancel struct {
+	context.Context
+	spread chan struct{}
+}
+
+func (c slowCancel) Done() <-chan struct{} { return c.spread }
+
+func TestNobodyIsAskedWhileACancelSpreads(t *testing.T) {
+	for _, when := range []tool.AskWhen{tool.AskEach, tool.AskInOrder, tool.AskFirst} {
+		synctest.Test(t, func(t *testing.T) {
+			j := newJournal()
+			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+			defer cancel()
+			p := askAbout(j, when, yes, "a", "b")
+			approve := p.Approve
+			p.Approve = func(_ context.Context, q tool.Question) (tool.Answer, error) {
+				return approve(ctx, q) // so that the open question is the first to learn of the cancel
+			}
+			spread := make(chan struct{})
+			time.AfterFunc(6*time.Second, func() { close(spread) })
+			results, err := p.Run(slowCancel{ctx, spread}, newSet(t, edit(t, j)), edits("a", "b"))
+			assert.Equal(t, []string{"0s ask a"}, j.lines, "%v", when)
+			require.ErrorIs(t, err, context.DeadlineExceeded)
+			assert.Equal(t, tool.NotRun, results[1].Code, "%v", when)
+			assert.Contains(t, results[1].Text(), "deadline", "%v", when)
+		})
+	}
+}
+
 // Only the question of the call ends. A call that was cancelled before is not asked about.
 func TestCancelOfOneCallWhileItsQuestionIsOpen(t *testing.T) {
 	for _, when := range []tool.AskWhen{tool.AskEach, tool.AskInOrder, tool.AskFirst} {
