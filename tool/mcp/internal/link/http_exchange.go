@@ -103,7 +103,9 @@ func (x *exchange) run() {
 		x.remote.receive(frame{data: failure.answer.Line}, x.quotes)
 	}
 	open := x.finish()
-	if failure == nil || x.isAnswered() || x.ctx.Err() != nil {
+	// End can cancel the session before the exchange, which then looks like a failure of the server.
+	cancelled := x.ctx.Err() != nil || x.remote.ctx.Err() != nil
+	if failure == nil || x.isAnswered() || cancelled {
 		return
 	}
 	for _, quotes := range x.quotes {
