@@ -51,6 +51,9 @@ vet-modules:         ## vet and staticcheck for the nested modules
 # The checks of the module in the folder $(1).
 lint = staticcheck=$$($(GO) -C .ci/tools tool -n staticcheck) && cd $(1) && $(GO) vet ./... && $$staticcheck ./...
 
+# The race detector of Go 1.26 can crash when two goroutines of a synctest bubble receive from
+# timers that are already due.
+race: export GOTOOLCHAIN = $(NEWEST_GO)
 race:                ## the tests under the race detector, without package plan, which has no goroutines
 	$(GO) test -race -short -vet=off -timeout 10m $$($(GO) list ./... | grep -v -e 'keywave/plan$$' -e codemode/js)
 	$(GO) test -race -short -vet=off -run '$(RACES)' ./codemode/js
