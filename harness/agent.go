@@ -146,8 +146,8 @@ func New(ctx context.Context, log *session.Log, config Config) (*Agent, error) {
 
 // Ask tells the agent something and returns the answer of the model at the end of the turn. Attachments can be images, for
 // example. If there is a turn already, Ask waits until that has ended.
-// Messages that arrive at nearly the same time can get their turns in any order. If the order
-// matters, wait for each Ask to return before you call the next.
+// Calls of Ask that wait at the same time can get their turns in any order. If the order matters,
+// wait for each Ask to return before you call the next.
 //
 // The message is in the log before anything else happens. When ctx is done, the turn is cancelled, and Ask returns the cause. An
 // error can come with the last text of the model: see [ErrLimit] and [ErrCutOff]. If the model ends
