@@ -140,9 +140,11 @@ func (j *job) ask(ctx context.Context) (ok bool, err error) {
 	}
 	defer j.approval.question.leave()
 	// A cancel reaches the calls one by one, so it can end the previous question before ctx is done.
-	if j.lane.ctx.Err() != nil {
-		<-ctx.Done() // or the lane would take the call for a refused one
+	select {
+	case <-j.lane.ctx.Done():
+		<-ctx.Done() // otherwise the call would count as refused, not as cancelled
 		return false, nil
+	default:
 	}
 	if j.turn.followsPostponed() { // the questions must keep their order
 		j.postpone()

@@ -224,14 +224,19 @@ func TestCancelWhileAQuestionIsOpen(t *testing.T) {
 	}
 }
 
-// A slowCancel stretches the moment in which a context has its error, but those derived from it do
-// not. They get it when spread is closed.
+// A slowCancel stretches the moment in which a context is done, but those derived from it are not.
+// They follow when spread is closed.
 type slowCancel struct {
 	context.Context
 	spread chan struct{}
 }
 
-func (c slowCancel) Done() <-chan struct{} { return c.spread }
+func (c slowCancel) Done() <-chan struct{} {
+	if c.Err() != nil {
+		return c.Context.Done()
+	}
+	return c.spread
+}
 
 func TestNobodyIsAskedWhileACancelSpreads(t *testing.T) {
 	for _, when := range []tool.AskWhen{tool.AskEach, tool.AskInOrder, tool.AskFirst} {
@@ -253,6 +258,23 @@ func TestNobodyIsAskedWhileACancelSpreads(t *testing.T) {
 			assert.Contains(t, results[1].Text(), "deadline", "%v", when)
 		})
 	}
+}
+
+// A halfDetached is a host's own context.WithoutCancel, which still has the error of its parent.
+type halfDetached struct{ context.Context }
+
+func (halfDetached) Done() <-chan struct{} { return nil }
+
+func TestQuestionsAreAskedIfTheContextIsNeverDone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := newJournal()
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		p := askAbout(j, tool.AskEach, yes, "a")
+		_, err := p.Run(halfDetached{ctx}, newSet(t, edit(t, j)), edits("a"))
+		require.NoError(t, err)
+		assert.Equal(t, []string{"0s ask a", "10s edit a"}, j.lines)
+	})
 }
 
 // Only the question of the call ends. A call that was cancelled before is not asked about.
