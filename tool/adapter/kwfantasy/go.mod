@@ -4,7 +4,7 @@ go 1.26.6
 
 require (
 	charm.land/fantasy v0.41.2
-	github.com/keywave-go/keywave v0.0.0-20261231020349-6bd68df0dabe
+	github.com/keywave-go/keywave v0.0.0-20261231041706-9c6f91872370
 	github.com/stretchr/testify v1.12.0
 )
 
