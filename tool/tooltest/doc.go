@@ -44,16 +44,19 @@
 //     items, with up to 4,000 calls for each tool. If changing an ID causes an error, it changes
 //     the other arguments to values that appear near the new ID in the state or in results. It
 //     continues as long as the error changes. In this step, lists are shortened to one item.
-//  4. It takes pairs of these calls that may overlap, and tests as many as [World.Pairs] allows.
+//  4. It looks for a call that is not exclusive, and that redirects the look-up of another call, as
+//     giving an order to another customer does. It adds a third call that conflicts only with the
+//     new claims, such as a read of that customer, and lets it overtake the first two.
+//  5. It takes pairs of these calls that may overlap, and tests as many as [World.Pairs] allows.
 //     For a number in the state, such as a balance, it also finds the calls that leave the number
 //     lowest and highest, and pairs them with the calls that name the number's record.
-//  5. For each tool that changes the state, it runs up to 8 calls concurrently, 20 times. The
+//  6. For each tool that changes the state, it runs up to 8 calls concurrently, 20 times. The
 //     calls start at the same instant, and yield the processor whenever they use their context.
 //     That finds stores that are not safe for concurrent use, such as one file for all records.
-//  6. It gives each writing example a world of its own, and checks there that the reading examples
+//  7. It gives each writing example a world of its own, and checks there that the reading examples
 //     that may overlap it still get the same results. An example counts as reading if it changes
 //     nothing and claims no write.
-//  7. It tries random messages of 2 to 8 calls. Only this step depends on the seed of rapid, the
+//  8. It tries random messages of 2 to 8 calls. Only this step depends on the seed of rapid, the
 //     property-testing library that Check uses.
 //
 // If an example succeeds only after earlier ones, such as a sign-in, all these steps are repeated
@@ -87,8 +90,8 @@
 //   - A special record whose name is a long number or several words, and looks unlike the names of
 //     the other records. Add an example that reads this record.
 //
-// With a writing example, also add one that reads what it changes. Step 6 pairs those, but two
-// writing examples are paired only as far as the budget of step 4 allows. If the reading example
+// With a writing example, also add one that reads what it changes. Step 7 pairs those, but two
+// writing examples are paired only as far as the budget of step 5 allows. If the reading example
 // needs a sign-in, list it before the writing one, or its worlds start with the change already made.
 //
 // Check knows only a few ways to spell a value. If your store takes other texts for the same record,
@@ -96,6 +99,12 @@
 //
 // If it takes several calls to reach a state, such as one with two cancelled orders, Check seldom
 // tries that state unless an example needs it. Put such records into the fresh world.
+//
+// Step 4 notices a redirect only if a single call causes it. If it takes several, such as those that
+// fill a bin until the next one is used, let the fresh world start one call before that point. The
+// step also tries only a few calls of each tool, and with a small [World.Pairs] it misses many
+// redirects. It helps to give the three calls as examples, with records that fit each other.
+// exec.CheckClaims cannot find such a mistake, because each call has the right claims when it runs.
 //
 // The test's log, which go test -v shows, points out some gaps in the search. But the following can
 // be missed without any hint in the log:
