@@ -3,6 +3,7 @@ package tooltest
 import (
 	"encoding/json"
 	"maps"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -208,9 +209,17 @@ func lookup(definitions schema, reference string) schema {
 	return found
 }
 
+// maxBound stands for all larger bounds of a schema. The largest int64 itself would overflow,
+// because a float64 rounds it up to 2^63. This is the float64 just below that.
+const maxBound = math.MaxInt - 1023
+
+// number returns a bound of the schema, such as its maximum, as far as an int can hold it.
 func number(s schema, key string, otherwise int) int {
-	if n, ok := s[key].(float64); ok {
-		return int(n)
+	bound, ok := s[key].(float64)
+	if !ok {
+		return otherwise
 	}
-	return otherwise
+	bound = min(bound, maxBound)
+	bound = max(bound, math.MinInt)
+	return int(bound)
 }

@@ -3,6 +3,7 @@ package tooltest
 import (
 	"context"
 	"encoding/json"
+	"math"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -26,12 +27,14 @@ func TestArgumentsSatisfyTheirSchema(t *testing.T) {
 				"fixed": {"const": {"a": 1}},
 				"count": {"type": "integer", "minimum": 5, "maximum": 6},
 				"below": {"type": "number", "maximum": -2},
+				"int64": {"type": "integer", "minimum": 1, "maximum": 9223372036854775807},
+				"float": {"type": "number", "minimum": -1.7e308, "maximum": 1.7e308},
 				"maybe": {"type": ["null", "boolean"]},
 				"list":  {"type": "array", "minItems": 1, "maxItems": 2, "items": {"anyOf": [{"type": "string"}, {"type": "integer"}]}},
 				"map":   {"type": "object", "additionalProperties": {"type": "boolean"}},
 				"tree":  {"$ref": "#/$defs/tree"}
 			},
-			"required": ["name", "when", "id", "flag", "quote", "mode", "fixed", "count", "below", "maybe", "list", "map", "tree"],
+			"required": ["name", "when", "id", "flag", "quote", "mode", "fixed", "count", "below", "int64", "float", "maybe", "list", "map", "tree"],
 			"additionalProperties": false,
 			"$defs": {"tree": {"type": "object", "properties": {"children": {"type": "array", "items": {"$ref": "#/$defs/tree"}}}}}
 		}`),
@@ -49,4 +52,9 @@ func TestArgumentsSatisfyTheirSchema(t *testing.T) {
 			require.NoError(t, err, calls[i].Arguments)
 		}
 	}
+}
+
+func TestALargeBoundThatFitsIsKept(t *testing.T) {
+	const large = math.MaxInt/2 + 1
+	require.Equal(t, large, number(schema{"minimum": float64(large)}, "minimum", 0))
 }
