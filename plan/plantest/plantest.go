@@ -24,9 +24,12 @@ import (
 
 // Test checks that an Admission keeps the contracts A1, A2, A4, A5, A7, A8 and A9, which are
 // listed in .github/CONTRACTS.md of this module. It calls open for each
-// history.
+// history. If t has already failed, Test ends it without checking anything.
 func Test(t *testing.T, open func() plan.Admission, opts ...Option) {
 	t.Helper()
+	if t.Failed() { // rapid would panic, and so end all tests of the package
+		t.Fatal("plantest: the admission was not checked, because the test has already failed")
+	}
 	rapid.Check(t, Property(open, opts...))
 }
 

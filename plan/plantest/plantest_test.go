@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -27,6 +28,22 @@ func TestNaiveAdmissions(t *testing.T) {
 	t.Run("rolling", func(t *testing.T) { Test(t, NewRolling) })
 	t.Run("serial", func(t *testing.T) { Test(t, NewSerial) })
 	t.Run("first-fit", func(t *testing.T) { Test(t, NewFirstFit, Unordered()) })
+}
+
+// Test takes a real testing.T, so the failing test needs a process of its own.
+func TestAnEarlierFailureCausesNoPanic(t *testing.T) {
+	if os.Getenv("PLANTEST_CHILD") != "" {
+		t.Error("an earlier failure")
+		Test(t, NewKeyed)
+		return
+	}
+	self, err := os.Executable()
+	assert.NoError(t, err)
+	child := exec.Command(self, "-test.run=^"+t.Name()+"$")
+	child.Env = append(os.Environ(), "PLANTEST_CHILD=1")
+	output, err := child.CombinedOutput()
+	assert.EqualError(t, err, "exit status 1")
+	assert.Contains(t, string(output), "the admission was not checked")
 }
 
 // An admission that breaks a contract fails with the number of this contract and the history that shows it.

@@ -69,9 +69,10 @@ type World[W any] struct {
 	// worlds for each. Up to 20 times as many pairs get a cheaper test, in which many calls that
 	// change nothing share a world. The default is 40 for each tool, and the maximum a million.
 	//
-	// The numbers of variations and of concurrent runs follow in proportion. To reach other
-	// records, add Examples instead. Writing examples are tested against reading ones however small
-	// Pairs is, unless it is negative. Then only the examples themselves and random messages run.
+	// The numbers of variations, of concurrent runs, and of calls that are examined for redirecting
+	// a look-up follow in proportion. To reach other records, add Examples instead. Writing examples
+	// are tested against reading ones however small Pairs is, unless it is negative. Then only the
+	// examples themselves and random messages run.
 	Pairs int
 
 	// HintWideClaims logs the tools that seem to claim more than they use. That never fails the
@@ -93,7 +94,14 @@ type World[W any] struct {
 // Otherwise it takes each line for a record.
 //
 // The flags of package rapid apply: -rapid.checks sets the number of random messages, 100 by
-// default. Rapid keeps those that have failed in testdata/rapid.
+// default. Rapid keeps those that have failed in testdata/rapid. If t has already failed, Check ends
+// the test before the random messages.
+//
+// Within [testing/synctest.Test], wrap t. Otherwise rapid asks for its deadline, which panics there:
+//
+//	synctest.Test(t, func(t *testing.T) {
+//		tooltest.Check(struct{ testing.TB }{t}, world, notesTools)
+//	})
 func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, error)) {
 	t.Helper()
 	fresh := newChecker(t, world, tools, nil)
@@ -117,6 +125,9 @@ func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, e
 			t.Errorf("%s", failed.report)
 		}
 	}()
+	if t.Failed() { // rapid would panic, and so end all tests of the package
+		t.Fatalf("tooltest: no random messages were tried, because the test has already failed")
+	}
 	rapid.Check(t, func(t *rapid.T) {
 		c := all[all.drawIndex(t)]
 		f := c.tryRandomMessage(t, c.source.messages())

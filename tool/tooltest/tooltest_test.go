@@ -11,6 +11,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/assert"
 
@@ -125,6 +126,44 @@ func TestToolThatNeverSucceeds(t *testing.T) {
 	})
 	assert.Contains(t, text, "No call of open succeeds")
 	assert.Contains(t, text, "want a number")
+}
+
+// While the list has a row, its claim on that row conflicts with every insert.
+func TestAnEmptyListShowsThatOnlyPresentRowsAreClaimed(t *testing.T) {
+	withEmptyList := world
+	withEmptyList.Examples = []tool.Call{
+		{Name: "list", Arguments: `{"name":"empty"}`},
+		{Name: "insert", Arguments: `{"name":"empty","text":"row"}`},
+	}
+	report := failureOf(t, withEmptyList, func(n *notes) ([]*tool.Tool, error) {
+		claimRows := func(in readArgs) plan.Call {
+			row := n.get(in.Name)
+			if row == "" {
+				return plan.Free()
+			}
+			return plan.Reads("rows/" + row)
+		}
+		list, err1 := newTool("list", claimRows, func(n *notes, in readArgs) string { return n.get(in.Name) })(n)
+		insert, err2 := newTool("insert", func(writeArgs) plan.Call { return plan.WritesTree("rows") },
+			func(n *notes, in writeArgs) string { n.set(in.Name, in.Text); return "done" })(n)
+		return []*tool.Tool{list, insert}, errors.Join(err1, err2)
+	})
+	assert.Contains(t, report, `list {"name":"empty"}`)
+}
+
+func TestAnErrorOfCloseIsAnOrdinaryFailure(t *testing.T) {
+	leaky := world
+	leaky.Pairs, leaky.Close = -1, func(*notes) error { return errors.New("still in use") }
+	report := failing.Report(t, func(t testing.TB) { tooltest.Check(t, leaky, notesTools) })
+	assert.Contains(t, report, "close a world: still in use")
+	assert.Contains(t, report, "no random messages were tried")
+}
+
+func TestCheckWorksInABubbleAsItsDocSays(t *testing.T) {
+	setFlag(t, "rapid.checks", 10)
+	synctest.Test(t, func(t *testing.T) {
+		tooltest.Check(struct{ testing.TB }{t}, world, notesTools)
+	})
 }
 
 // A testLog keeps what a test logs.
