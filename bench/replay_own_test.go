@@ -58,6 +58,7 @@ func TestOnlyTheUsersRulesJudgeCallsThatKeywaveRanTogether(t *testing.T) {
 		case "overlap":
 			assert.Equal(t, []int{1, 1, 0}, counts, c)
 			assert.Regexp(t, "claims too little.*(longer than recorded, because|these tools: other, bulk_put.$)", summary, c)
+			assert.Regexp(t, "cannot follow a look-up.*can be harmless", summary, c)
 			assert.NotContains(t, summary, "first-fit", c)
 		case "none":
 			assert.Equal(t, []int{1, 0, 0}, counts, c)

@@ -87,7 +87,7 @@ type Spec[In, Out any] struct {
 	// rules. First, claim everything that you read to find the claims. Second, if a call that is
 	// not exclusive can change the answer, claim every possible answer. A call that can redirect
 	// other calls to anywhere, such as one that creates or moves a link, must be exclusive. Package
-	// tool/tooltest finds such mistakes.
+	// tool/tooltest searches for such mistakes, and its doc says which ones it can miss.
 	Classify func(in In) (plan.Call, error)
 
 	// ClassifyContext replaces Classify if the claims depend on the context, or need a look-up such
@@ -107,6 +107,7 @@ type Spec[In, Out any] struct {
 	// If a look-up returns an error, the call waits for all earlier calls, because one of them may
 	// create the missing record. It then tries again. If the second look-up fails too, or if no
 	// earlier call writes or has MakesCalls, the call is [NotRun] and the model reads the error.
+	// So one failure is often enough. To survive a brief outage, retry within the look-up.
 	ClassifyContext func(ctx context.Context, in In) (plan.Call, error)
 
 	// ReadOnly says that no call of the tool changes anything. It matters to
