@@ -73,6 +73,40 @@ func TestIndexesThatStartAgainDoNotReorderCalls(t *testing.T) {
 	assert.Equal(t, "abc", got[0].ID+got[1].ID+got[2].ID)
 }
 
+func TestACallThatBeginsUnderTheIndexBeforeItStaysWhole(t *testing.T) {
+	stream := events(
+		pieceEvent(0, "a", "f", `{"n":1}`),
+		pieceEvent(0, "b", "f", `{"n"`), pieceEvent(1, "", "", `:2`), pieceEvent(1, "", "", `}`),
+		pieceEvent(1, "c", "g", ""), pieceEvent(2, "", "", `{"n":3}`), stop)
+	assert.Equal(t, []tool.Call{
+		{ID: "a", Name: "f", Arguments: `{"n":1}`},
+		{ID: "b", Name: "f", Arguments: `{"n":2}`},
+		{ID: "c", Name: "g", Arguments: `{"n":3}`},
+	}, newScript(t, Config{API: Chat}, stream).step().Calls)
+}
+
+func TestAPieceThatCanBelongElsewhereDoesNotContinueTheLastCall(t *testing.T) {
+	const rest = `{"n":2}`
+	first, begun, next := pieceEvent(0, "a", "f", "{}"), pieceEvent(0, "b", "g", ""), pieceEvent(1, "", "", rest)
+	for name, stream := range map[string][]string{
+		"it has an id":                      {first, begun, pieceEvent(1, "c", "", rest)},
+		"it has a name":                     {first, begun, pieceEvent(1, "", "h", rest)},
+		"its index is too high":             {first, begun, pieceEvent(2, "", "", rest)},
+		"its index is too low":              {first, begun, pieceEvent(0, "c", "h", ""), next},
+		"it is the first, without an index": {pieceEvent(anyIndex, "", "", rest)},
+		"the last call is whole":            {first, pieceEvent(0, "b", "g", "{}"), next},
+		"another call is unfinished":        {pieceEvent(0, "a", "f", ""), begun, next},
+		"the last call has its own index":   {first, pieceEvent(2, "b", "g", ""), next},
+		"the last call repeats an id":       {first, pieceEvent(0, "a", "g", ""), next},
+	} {
+		a := answer{stream: func(string) {}}
+		for _, event := range stream {
+			require.NoError(t, a.add([]byte(event)))
+		}
+		assert.Len(t, a.calls, len(stream), name)
+	}
+}
+
 // The stream closes the calls a, b and c in that order, and its last event does not repeat them.
 func TestCallsOfAResponseKeepTheOrderOfTheirIndexes(t *testing.T) {
 	for indexes, want := range map[[3]string]string{

@@ -91,6 +91,10 @@ func (a *answer) call(p piece) *call {
 		index = *p.Index
 	}
 	c := a.labelled(index, p)
+	if c == nil && a.correctsLastIndex(index, p) {
+		c = a.calls[index]
+		c.index = index
+	}
 	if c == nil || beginsAnother(c, p) {
 		c = a.newCall()
 		c.index = index
@@ -119,6 +123,26 @@ func (a *answer) labelled(index int, p piece) *call {
 		return a.latest[label{anyIndex, p.ID}]
 	}
 	return nil
+}
+
+// correctsLastIndex reports whether a piece with a new index continues the last call, which the
+// server has begun under the index of an earlier one.
+//
+// The conditions are narrow on purpose. Such a piece could also belong to another unfinished call,
+// or to a call whose name comes late, and a wrong guess runs a tool with the arguments of another.
+func (a *answer) correctsLastIndex(index int, p piece) bool {
+	hasOnlyArguments := p.ID == "" && p.Function.Name == ""
+	isLastPosition := index > 0 && index == len(a.calls)-1
+	if !hasOnlyArguments || !isLastPosition {
+		return false
+	}
+	last, earlier := a.calls[index], a.calls[:index]
+	isUnfinished := func(c *call) bool { return !c.hasWholeArguments() }
+	if !isUnfinished(last) || slices.ContainsFunc(earlier, isUnfinished) {
+		return false
+	}
+	sharesIndex := func(c *call) bool { return c.index == last.index && c.id != last.id }
+	return slices.ContainsFunc(earlier, sharesIndex)
 }
 
 // beginsAnother reports whether a piece begins a new call, although it has the label of c.
