@@ -2,6 +2,7 @@ package harness_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -189,6 +190,26 @@ func TestRefusalThatPassesByItselfCutsNothing(t *testing.T) {
 		require.NoError(t, err)
 		assert.Empty(t, story(t, log, session.Shortened))
 	}
+}
+
+func TestAQuoteInAnErrorCutsNothing(t *testing.T) {
+	unreadable := errors.New("Failed to parse input at pos 9: <tool_call>context_size = 8")
+	requests := 0
+	model := func(context.Context, harness.Request) (session.Message, error) {
+		requests++
+		switch {
+		case requests < 5:
+			return calls("read"), nil
+		case requests == 5:
+			return session.Message{}, unreadable
+		}
+		return says("done"), nil
+	}
+	read := free(t, "read", func(context.Context) (string, error) { return strings.Repeat("x", 3000), nil })
+	agent, log, _ := newAgent(t, harness.Config{Model: model, Tools: newSet(t, read)})
+	_, err := agent.Ask(t.Context(), "the task")
+	assert.ErrorIs(t, err, unreadable)
+	assert.Empty(t, story(t, log, session.Shortened))
 }
 
 // A wrong setting is refused whatever the length, and each try counts against the user's limits.

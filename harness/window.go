@@ -12,7 +12,8 @@ import (
 )
 
 // ErrTooLong is wrapped by the error of a [Model] that cannot take the conversation. The agent then
-// shortens it and asks again. It also recognizes the wordings of common providers in other errors.
+// shortens it and asks again. It also recognizes the wordings of common providers in other errors,
+// up to the point where such an error begins to quote a call or the request in a known form.
 // [Agent.Ask] returns ErrTooLong only if there is nothing more to leave out.
 var ErrTooLong = errors.New("the conversation is too long for the model")
 

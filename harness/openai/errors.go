@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/internal/quotes"
 	"github.com/keywave-go/keywave/harness/internal/toolong"
 )
 
@@ -59,7 +60,7 @@ func codeOf(err error) string {
 	if !ok {
 		return "error"
 	}
-	return "error " + s.member("code") + " " + s.member("type")
+	return "error " + s.codes()
 }
 
 // kindOf returns the exported error that applies, or nil.
@@ -146,7 +147,7 @@ func errorInAnswer(body []byte) *serverError {
 		s.status, _ = strconv.Atoi(string(found[1]))
 	case s.says(rateLimit):
 		s.status = http.StatusTooManyRequests
-	case s.says(invalid):
+	case invalid.MatchString(s.ownWords()):
 		s.status = http.StatusBadRequest
 	}
 	return s
@@ -198,7 +199,7 @@ func (s *serverError) explain() (text string, kind error) {
 		return "the server sends the request on to another address: if you trust that, use it as the base URL", nil
 	case s.status == http.StatusUnauthorized:
 		return "the server does not accept the key", nil
-	case s.status == http.StatusPaymentRequired, s.says(noCredit):
+	case s.status == http.StatusPaymentRequired, s.saysNoCredit():
 		return "the account has no credit left", nil
 	case s.says(refusedCall), s.status >= 500 && s.says(unreadableCall):
 		return "the server cannot read a call of the model", ErrUnavailable
@@ -206,7 +207,7 @@ func (s *serverError) explain() (text string, kind error) {
 		return "the server takes fewer tools: leave some out, or use code mode, which needs one", ErrTooManyTools
 	case s.says(badSchema):
 		return "a tool must be left out or offered in code mode, as the server has refused the request", nil
-	case s.status == http.StatusRequestEntityTooLarge, toolong.Match(s.summary()):
+	case s.status == http.StatusRequestEntityTooLarge, toolong.Match(s.ownWords()):
 		return "the conversation is too long for the model", harness.ErrTooLong
 	case s.says(wrongAPI):
 		return "the model needs the Responses API: set Config.API to openai.Responses, or pass --api responses", nil
@@ -248,10 +249,17 @@ func (s *serverError) cause() string {
 	return cmp.Or(text, strings.TrimSpace(string(s.body)))
 }
 
+func (s *serverError) codes() string { return s.member("code") + " " + s.member("type") }
+
 // summary returns the cause and its codes. The rest of a body can quote the conversation.
-func (s *serverError) summary() string {
-	return s.cause() + " " + s.member("code") + " " + s.member("type")
-}
+func (s *serverError) summary() string { return s.cause() + " " + s.codes() }
+
+// ownWords is summary without what the cause quotes. It is for the verdicts that cut the history or
+// end the retries. Others need the whole cause: LiteLLM puts the provider's codes there, even after
+// a quote, and a validator may name a refused image only by quoting it.
+func (s *serverError) ownWords() string { return quotes.OwnWords(s.cause()) + " " + s.codes() }
+
+func (s *serverError) saysNoCredit() bool { return noCredit.MatchString(s.ownWords()) }
 
 func (s *serverError) says(wording *regexp.Regexp) bool { return wording.MatchString(s.summary()) }
 

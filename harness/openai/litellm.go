@@ -109,7 +109,7 @@ func mayRefuseReasoning(err error) bool {
 	case http.StatusUnauthorized, http.StatusPaymentRequired, http.StatusTooManyRequests:
 		return false
 	}
-	return !s.says(noCredit) && !s.says(unknownModel) && kindOf(s) != harness.ErrTooLong
+	return !s.saysNoCredit() && !s.says(unknownModel) && kindOf(s) != harness.ErrTooLong
 }
 
 // hasSigned reports whether a request has signed reasoning with these workarounds.

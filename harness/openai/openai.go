@@ -70,6 +70,11 @@
 // Each pause is lengthened at random by up to a half, so that agents do not retry in step. If the
 // deadline of the turn ends the retries, its error also names the last failure.
 //
+// An error can quote a call or some reasoning. The quotes of llama.cpp, Ollama, Groq and validators
+// such as Pydantic are recognized. Their words never count as a complaint about the length or the
+// credit, and never make an error within a stream count as a bad request. A quote in an unknown
+// form can still do so, and any quote can be mistaken for another refusal, such as one of reasoning.
+//
 // An answer is judged by [github.com/keywave-go/keywave/tool.ParseCalls]. So one with several
 // choices, or with the legacy function_call, is an error.
 //
@@ -85,8 +90,7 @@
 //
 // In a chat, the placeholder for a missing or empty reasoning_content is a copy of the text in the
 // answer's reasoning_details or, if it has no details, in its reasoning. Summaries are not copied,
-// and without such a text the placeholder is one space. The copy makes requests larger, and a
-// refusal that quotes it can be mistaken for another error, such as one about the length.
+// and without such a text the placeholder is one space. The copy makes requests larger.
 //
 // A gateway can move from a provider that demands placeholders to one that refuses them. So a request
 // with placeholders is tried without them before it is given up, or at once if the error is about

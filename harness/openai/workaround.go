@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/internal/quotes"
 	"github.com/keywave-go/keywave/harness/session"
 )
 
@@ -58,7 +59,7 @@ var refusesReasoning = regexp.MustCompile(
 
 // unreadableCall matches the errors of llama.cpp, Ollama and Groq for a call of the model that they
 // cannot parse. These quote the call, which can mention images or reasoning for any reason.
-var unreadableCall = regexp.MustCompile(`(?i)pars(e|ing) (tool.call|input at pos)|tool.call parsing|tool_use_failed`)
+var unreadableCall = regexp.MustCompile(`(?i)` + quotes.UnreadableCall + `|tool_use_failed`)
 
 // refusalIn returns the error of the server, if a change to the request may help against it. Some
 // servers refuse with 400, others with 500. The agent has a better remedy for excess length.

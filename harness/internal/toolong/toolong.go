@@ -1,10 +1,13 @@
 // Package toolong recognizes the errors with which providers refuse a conversation for its length.
+// It ignores what an error quotes, because a wrong verdict cuts the history for good.
 package toolong
 
 import (
 	"errors"
 	"regexp"
 	"strings"
+
+	"github.com/keywave-go/keywave/harness/internal/quotes"
 )
 
 // ErrUnexplained matches, with [errors.Is], the error of a model whose server has refused a request
@@ -27,10 +30,11 @@ var sizeWordings = regexp.MustCompile(`(?i)(request|entity|payload)[_ ]too[_ ]la
 	`message size \(\d+ bytes\) exceeds|'body' failed to satisfy.*length less than`)
 
 // Match reports whether the text of an error says that the conversation is too long.
-func Match(text string) bool { return wordings.MatchString(text) }
+func Match(text string) bool { return wordings.MatchString(quotes.OwnWords(text)) }
 
 // MatchSize reports whether the text of an error objects to the bytes of a request, not to its tokens.
 // OpenAI and Groq also call a request too large if it exceeds their limit of tokens per minute.
 func MatchSize(text string) bool {
-	return sizeWordings.MatchString(text) && !strings.Contains(strings.ToLower(text), "token")
+	own := quotes.OwnWords(text)
+	return sizeWordings.MatchString(own) && !strings.Contains(strings.ToLower(own), "token")
 }

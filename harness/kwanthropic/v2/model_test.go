@@ -225,6 +225,15 @@ func TestAPromptThatIsTooLongIsErrTooLong(t *testing.T) {
 	assert.Len(t, c.refusals, 1)
 }
 
+func TestAQuoteAboutTheLengthIsNotErrTooLong(t *testing.T) {
+	for _, reason := range []string{`Refused, value: 'context window'`, `{"msg":"Refused","input":"context window"}`} {
+		c := &claude{t: t, reject: func(string) string { return reason }}
+		_, err := c.model(plain)(t.Context(), harness.Request{Messages: hello})
+		assert.ErrorContains(t, err, "context window")
+		assert.NotErrorIs(t, err, harness.ErrTooLong)
+	}
+}
+
 func TestTheConversationIsCached(t *testing.T) {
 	own, full, instructed := plain, plain, plain
 	instructed.System = []anthropic.TextBlockParam{{Text: "Be kind."}, {Text: "Be brief."}}
