@@ -197,7 +197,7 @@ func (j *job) answerTo(ctx context.Context, q Question) (*Answer, error) {
 	j.approval.setAsked(askedQuestion{ID: q.ID, Reason: q.Reason, Scope: q.Scope})
 	a, err := safely(func() (Answer, error) { return approve(ctx, q) })
 	switch cause := context.Cause(ctx); {
-	case errors.Is(cause, context.DeadlineExceeded):
+	case cause != nil && timedOut(ctx):
 		j.refuse(ApprovalUnavailable, cause)
 	case cause != nil: // the lane does not run the call
 	case errors.Is(err, ErrPending):

@@ -203,7 +203,7 @@ func (j *job) code(ctx context.Context, r Result, err error) Code {
 		return r.Code
 	case cause == nil:
 		return ""
-	case ran && errors.Is(cause, context.DeadlineExceeded): // whatever err is: a killed program returns an error of its own
+	case ran && timedOut(ctx): // whatever err is: a killed program returns an error of its own
 		return TimedOut
 	case err != nil && !errors.Is(err, cause) && !errors.Is(err, ctx.Err()): // it has failed, whether it was cancelled or not
 		return ""

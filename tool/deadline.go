@@ -2,6 +2,7 @@ package tool
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 )
@@ -36,6 +37,12 @@ type deadlineError struct{ timeout time.Duration }
 
 func (e deadlineError) Error() string { return fmt.Sprintf("it timed out after %v", e.timeout) }
 func (deadlineError) Unwrap() error   { return context.DeadlineExceeded }
+
+// timedOut reports whether a deadline has ended ctx. Only Err shows that if the host has given its
+// timeout a cause, and only the cause does if a timer has cancelled the call.
+func timedOut(ctx context.Context) bool {
+	return ctx.Err() == context.DeadlineExceeded || errors.Is(context.Cause(ctx), context.DeadlineExceeded)
+}
 
 // withRunTimeout returns a context that ends after [Spec.RunTimeout].
 func (j *job) withRunTimeout(ctx context.Context) (_ context.Context, stop func()) {

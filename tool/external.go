@@ -140,7 +140,7 @@ func (j *job) askForResult(ctx context.Context) error {
 	a, err := safely(func() (Answer, error) { return approve(ctx, *q) })
 	switch {
 	case ctx.Err() != nil && (err != nil || a.Result == nil):
-		j.refuse(cancelCode(context.Cause(ctx)), context.Cause(ctx))
+		j.refuse(cancelCode(ctx), context.Cause(ctx))
 	case errors.Is(err, ErrPending):
 		j.postpone()
 	case err != nil:
@@ -164,8 +164,8 @@ func (j *job) resumeExternal(asked askedQuestion) {
 	}
 }
 
-func cancelCode(cause error) Code {
-	if errors.Is(cause, context.DeadlineExceeded) {
+func cancelCode(ctx context.Context) Code {
+	if timedOut(ctx) {
 		return TimedOut
 	}
 	return Cancelled
