@@ -47,13 +47,18 @@ func TestAToolShortensItsResult(t *testing.T) {
 func TestShortenGetsWhatTheBodyHasReturned(t *testing.T) {
 	type page struct{ text string } // its JSON is empty
 	for short, want := range map[string]string{`"page 1"`: `"page 1"`, `{`: "of its 5000 bytes are shown"} {
+		var got page
 		tools := newSet(t, newTool(t, tool.Spec[none, page]{Name: "t",
-			Run:     func(context.Context, none) (page, error) { return page{strings.Repeat("x", 5000)}, nil },
-			Render:  func(_ none, p page) []tool.Block { return tool.Text(p.text).Content },
-			Shorten: func(none, page, int) []tool.Block { return []tool.Block{{JSON: []byte(short)}} },
+			Run:    func(context.Context, none) (page, error) { return page{strings.Repeat("x", 5000)}, nil },
+			Render: func(_ none, p page) []tool.Block { return tool.Text(p.text).Content },
+			Shorten: func(_ none, p page, _ int) []tool.Block {
+				got = p
+				return []tool.Block{{JSON: []byte(short)}}
+			},
 		}))
 		p := &tool.Pipeline{Budget: tool.Budget{Result: 1000}}
 		assert.Contains(t, run(t, p, tools, calls("t")...)[0].Text(), want)
+		assert.Equal(t, page{strings.Repeat("x", 5000)}, got)
 	}
 }
 
