@@ -21,8 +21,14 @@ func TestValues(t *testing.T) {
 		`const s = []; for await (const x of (async function* () { yield 1; yield 2 })()) s.push(x); return s`:                                     `[1,2]`,
 
 		`return [1n, NaN, -Infinity, undefined, () => 1, function f() {}, Symbol("s"), new Map([["a", {b: 1}]]), new Set([1])]`:                     `[1,"NaN","-Infinity",null,"[function ]","[function f]","Symbol(s)",[["a",{"b":1}]],[1]]`,
-		`return {u: undefined, d: new Date(0), x: new Date(NaN), r: /a/g, e: new TypeError("t"), p: Promise.resolve(1), b: new Uint8Array([1, 2])}`: `{"d":"1970-01-01T00:00:00.000Z","x":null,"r":"/a/g","e":{"name":"TypeError","message":"t"},"p":"[promise: await it]","b":[1,2]}`,
+		`return {u: undefined, d: new Date(0), x: new Date(NaN), r: /a/g, e: new TypeError("t"), p: Promise.resolve(1), b: new Uint8Array([1, 2])}`: `{"d":"1970-01-01T00:00:00.000Z","x":"Invalid Date","r":"/a/g","e":{"name":"TypeError","message":"t"},"p":"[promise: await it]","b":[1,2]}`,
 		`const x = {a: 1}; x.x = x; return [x, x]`: `[{"a":1,"x":"[circular]"},{"a":1,"x":"[circular]"}]`,
+
+		`const b = new ArrayBuffer(2); return [b, new Uint8Array(b), new SharedArrayBuffer(3)]`: `["[ArrayBuffer of 2 bytes]",[0,0],"[SharedArrayBuffer of 3 bytes]"]`,
+		`const b = new ArrayBuffer(2), v = new DataView(b); b.transfer(); return [b, v]`:        `["[ArrayBuffer of 0 bytes]","[DataView]"]`,
+		`return new Date("soon")`: `"Invalid Date"`,
+		`return [null, new Set([new Date(NaN)]), Object.assign(new Date(0), {toJSON: () => null})]`: `[null,["Invalid Date"],null]`,
+		`let n = 0; return {get owner() { n++; return null }, get reads() { return n }}`:            `{"owner":null,"reads":1}`,
 	} {
 		o, err := js.NewInProcess().Run(t.Context(), source, codemode.Bindings{}, codemode.Limits{})
 		require.NoError(t, err)

@@ -109,6 +109,18 @@
     });
   };
 
+  /**
+   * holdsInvalidDate reports whether a property is a date whose toJSON returns null. It does not
+   * read holder[key], because that would run a getter a second time.
+   * @param {object} holder
+   * @param {string} key
+   * @returns {boolean}
+   */
+  const holdsInvalidDate = (holder, key) => {
+    const stored = Object.getOwnPropertyDescriptor(holder, key)?.value;
+    return stored instanceof Date && Number.isNaN(stored.getTime());
+  };
+
   // show returns any value as JSON that says as much as JSON can, for what a program returns or logs. It fails only if
   // reading the value throws, or if there is no room for the text.
   class TooLarge extends Error {}
@@ -120,14 +132,17 @@
       if (room < 0) throw new TooLarge();
       if (typeof value === "number" && !isFinite(value) || typeof value === "symbol") return String(value);
       if (typeof value === "function") return `[function ${value.name}]`;
+      if (value === null && holdsInvalidDate(this, key)) return "Invalid Date";
       if (typeof value !== "object" || value === null || isRawJSON(value)) return value;
       if (around.includes(value)) return "[circular]";
       if (around.length > 200) return "[nested too deeply]";
       const kind = kindOf(value);
       if (kind === "Promise") return "[promise: await it]";
       if (kind === "RegExp") return String(value);
+      if (kind === "ArrayBuffer" || kind === "SharedArrayBuffer") return `[${kind} of ${value.byteLength} bytes]`;
+      if (kind === "DataView") return "[DataView]"; // its byteLength throws if the buffer is detached
       if (isError(value)) value = { name: value.name, message: value.message, toolName: value.toolName };
-      else if (kind === "Map" || kind === "Set" || ArrayBuffer.isView(value) && kind !== "DataView") value = [...value];
+      else if (kind === "Map" || kind === "Set" || ArrayBuffer.isView(value)) value = [...value];
       const looksEmpty = !isArray(value) && Object.keys(value).length === 0;
       // Listing the items of an iterator would use it up, and might never end.
       if (looksEmpty && "next" in value) {
