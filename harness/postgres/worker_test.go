@@ -127,6 +127,10 @@ func work(role string) {
 		}
 	}
 	c, err := postgres.Open(context.Background(), os.Getenv(hostURL))
+	for tries := 0; err != nil && tries < 300; tries++ { // the test can crash the server just now
+		<-time.After(100 * time.Millisecond)
+		c, err = postgres.Open(context.Background(), os.Getenv(hostURL))
+	}
 	if err != nil {
 		panic(err)
 	}
