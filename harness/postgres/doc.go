@@ -56,7 +56,8 @@
 //
 // A URL can name several servers, as postgres://db1,db2/keywave does. Hosts use the first one that
 // accepts writes, so the old primary must be stopped when a standby is promoted. A new connection
-// may take a quarter of the lease time, which is divided equally among the servers.
+// may take a quarter of the lease time, which is divided equally among the servers. That
+// replaces any connect_timeout in the URL, so raise keywave_lease if a server is slow to connect.
 //
 // With a synchronous standby, a failover is an outage like any other. No conflicting calls overlap,
 // no call runs twice, and work continues within two lease times of the promotion. Do not turn off
@@ -82,7 +83,8 @@
 // Hosts can connect through a pooler such as PgBouncer, in session or transaction mode. The
 // database's encoding should be UTF8 or SQL_ASCII, because other encodings refuse some characters
 // in keys and messages. Any default isolation level works, and the database may have a publication
-// for all tables, as used for logical replication.
+// for all tables, as used for logical replication. The setting bytea_output must be hex, as it is
+// by default.
 //
 // The table keywave.version holds the version of the tables. Version 2, the current one, adds an
 // index to version 1. Open upgrades the tables in one transaction, and refuses a version that it
@@ -92,6 +94,10 @@
 // host is still using domains. Delivered messages are removed after a day. Sessions stay until you
 // remove them. They hold arguments and results in clear text, so use a database that only the hosts
 // can read, and set sslmode=verify-full if others can read the network traffic.
+//
+// By default, PostgreSQL writes a statement that fails or times out to the server's log, including
+// any part of a conversation that it was to save. To prevent that, set log_min_error_statement to
+// panic for the hosts' database user.
 //
 // # Tenants and load
 //

@@ -19,9 +19,15 @@ import (
 // the log exactly once: within about a second if a host leads the session, or else as soon as one does. The model gets it with the next
 // request, like [harness.Agent.Note].
 //
+// Like Note, Tell refuses an attachment that the log cannot hold, such as JSON with a repeated name
+// or half a surrogate pair. If an earlier release has stored one, the model gets it as text.
+//
 // Tell begins no turn. If you call [harness.Agent.Continue] for that, follow its advice on stops:
 // the message may already have been delivered, in a turn that a person has stopped since.
 func (c *Cluster) Tell(ctx context.Context, id, text string, attachments ...tool.Block) error {
+	if err := checkID(id); err != nil {
+		return err
+	}
 	blocks := attachments
 	if strings.TrimSpace(text) != "" {
 		blocks = append([]tool.Block{{Text: text}}, attachments...)
@@ -32,6 +38,9 @@ func (c *Cluster) Tell(ctx context.Context, id, text string, attachments ...tool
 	content, err := json.Marshal(blocks)
 	if err != nil {
 		return err
+	}
+	if _, err := decodeContent(content); err != nil {
+		return fmt.Errorf("tell session %s: invalid attachment: %w", id, err)
 	}
 	key := rand.Text()
 	err = c.retry(ctx, func(ctx context.Context, db *pgx.Conn) error {
@@ -57,7 +66,7 @@ const inboxDelay = 200 * time.Millisecond
 func (c *Cluster) deliver(ctx context.Context, id string, log *session.Log) error {
 	type message struct {
 		Number  uint64
-		Content []tool.Block
+		Content []byte
 	}
 	var messages []message
 	err := c.retry(ctx, func(ctx context.Context, db *pgx.Conn) (err error) {
@@ -67,7 +76,8 @@ func (c *Cluster) deliver(ctx context.Context, id string, log *session.Log) erro
 		return err
 	})
 	for _, m := range messages {
-		e := session.Event{Type: session.Told, Inbox: m.Number, Message: &session.Message{Role: session.RoleUser, Content: m.Content}}
+		told := &session.Message{Role: session.RoleUser, Content: readableContent(m.Content)}
+		e := session.Event{Type: session.Told, Inbox: m.Number, Message: told}
 		if _, err := log.Append(e); err != nil {
 			return err
 		}
@@ -76,4 +86,34 @@ func (c *Cluster) deliver(ctx context.Context, id string, log *session.Log) erro
 		err = log.Sync()
 	}
 	return err
+}
+
+// decodeContent decodes a list of blocks as the log would. It does so within an event, because the
+// levels around the list count towards the decoder's limit on nesting.
+func decodeContent(content []byte) ([]tool.Block, error) {
+	record := fmt.Appendf(nil, `{"message":{"content":%s}}`, content)
+	var e session.Event
+	if err := json.Unmarshal(record, &e); err != nil {
+		return nil, err
+	}
+	return e.Message.Content, nil
+}
+
+// readableContent returns the blocks of a message in the inbox, with a text in place of each one
+// that the log would refuse. An error would leave the message there, and so fail every later Lead.
+func readableContent(content []byte) []tool.Block {
+	var stored []json.RawMessage
+	if err := json.Unmarshal(content, &stored); err != nil { // it is nested too deeply to be split
+		return []tool.Block{{Text: string(content)}}
+	}
+	var blocks []tool.Block
+	for _, block := range stored {
+		alone := fmt.Appendf(nil, "[%s]", block)
+		decoded, err := decodeContent(alone)
+		if err != nil {
+			decoded = []tool.Block{{Text: string(block)}}
+		}
+		blocks = append(blocks, decoded...)
+	}
+	return blocks
 }

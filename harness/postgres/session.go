@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"strings"
 	"sync"
+	"unicode/utf8"
 
 	"github.com/jackc/pgx/v5"
 
@@ -22,6 +24,14 @@ import (
 // If this host cannot reach the database for too long, or was stopped, another one can take over. Then ctx is done, the log
 // refuses everything, and Lead returns an error that wraps [session.ErrLocked]. When f returns, Lead closes the log, and the next
 // host can lead the session. To go on after an outage, call Lead again: it waits for the database.
+//
+// Lead also waits while the server refuses this host, for example after a change of its password.
+// If ctx ends such a wait, the error wraps the cause of ctx and adds the last failure. That can name
+// the database's host and user, so log the error instead of showing it to your users. During an
+// outage or such a refusal, Lead can return up to one lease time after ctx is done.
+//
+// The ID must be valid UTF-8 without NUL. The server can refuse one of more than about 2,600 bytes,
+// which Lead reports only when ctx is done.
 func (c *Cluster) Lead(ctx context.Context, id string, f func(ctx context.Context, log *session.Log) error) (err error) {
 	lease, release, err := c.acquire(ctx, id)
 	if err != nil {
@@ -81,6 +91,9 @@ func (c *Cluster) Lead(ctx context.Context, id string, f func(ctx context.Contex
 
 // acquire waits until this host has the lease of a session.
 func (c *Cluster) acquire(ctx context.Context, id string) (lease exec.Lease, release func(), err error) {
+	if err := checkID(id); err != nil {
+		return nil, nil, err
+	}
 	domain := line.NewDomain(c.logOf("session/"+id), line.LeaseTime(c.lease))
 	leave := func() {
 		ctx, cancel := context.WithTimeout(context.Background(), c.lease)
@@ -92,10 +105,23 @@ func (c *Cluster) acquire(ctx context.Context, id string) (lease exec.Lease, rel
 		if err = lease.Wait(ctx); err == nil {
 			return lease, func() { lease.Release(); leave() }, nil
 		}
+		block, _ := lease.Blocked()
+		if block.Problem != "" { // the deadline alone would hide a cause that waiting cannot cure
+			err = fmt.Errorf("%w; the last failure was: %s", err, block.Problem)
+		}
 		lease.Release()
 	}
 	leave()
 	return nil, nil, err
+}
+
+// checkID refuses an ID that PostgreSQL cannot store as text, so that no statement is retried in
+// vain. The length is left to the server, whose limit applies to the compressed ID.
+func checkID(id string) error {
+	if !utf8.ValidString(id) || strings.Contains(id, "\x00") {
+		return fmt.Errorf("invalid session ID %.100q: want UTF-8 without NUL", id)
+	}
+	return nil
 }
 
 // Follow returns the events of a session that any host leads, and then waits for new ones. It ends when ctx is done and all
@@ -168,6 +194,10 @@ const page = 100
 // Records implements [session.Store].
 func (s *store) Records(n uint64) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
+		if err := checkID(s.session); err != nil { // Follow and Export come here without a lease
+			yield(nil, err)
+			return
+		}
 		for {
 			var records [][]byte
 			read := func(ctx context.Context, db *pgx.Conn) (err error) {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"log/slog"
 	"net/http"
 	"path/filepath"
 	"strings"
@@ -128,7 +129,9 @@ func respond(w http.ResponseWriter, out reply, err error) {
 	case errors.Is(err, session.ErrLocked):
 		http.Error(w, "another request has the session", http.StatusConflict)
 	case err != nil:
-		http.Error(w, err.Error(), http.StatusInternalServerError)
+		// The error can name the database's host and user, which clients must not learn.
+		slog.Error("a request has failed", "error", err)
+		http.Error(w, "the request has failed, and the shop's log says why", http.StatusInternalServerError)
 	default:
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(w).Encode(out) // fails only if the client has gone

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"log"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -23,6 +24,7 @@ import (
 	"github.com/keywave-go/keywave/harness/examples/shop/internal/login"
 	"github.com/keywave-go/keywave/harness/internal/oddtools"
 	"github.com/keywave-go/keywave/harness/openai"
+	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -237,6 +239,20 @@ func TestBadRequests(t *testing.T) {
 		status, _ := shop.send("/north/chat", "message=reward 1", fromAWebPage)
 		assert.Equal(t, http.StatusForbidden, status)
 	}
+}
+
+func TestOnlyTheLogHasTheReasonOfTheDatabase(t *testing.T) {
+	var logged strings.Builder
+	log.SetOutput(&logged)
+	defer log.SetOutput(os.Stderr)
+	s := &service{lead: func(context.Context, string, func(context.Context, *session.Log) error) error {
+		return fmt.Errorf("%w: failed to connect to db.example.com", context.DeadlineExceeded)
+	}}
+	response := httptest.NewRecorder()
+	s.routes().ServeHTTP(response, httptest.NewRequest(http.MethodGet, "http://localhost/north/chat", nil))
+	assert.Equal(t, http.StatusInternalServerError, response.Code)
+	assert.NotContains(t, response.Body.String(), "db.example.com")
+	assert.Contains(t, logged.String(), "db.example.com")
 }
 
 func TestStoreRefusesAToolThatClaimsOnlyTheOrder(t *testing.T) {
