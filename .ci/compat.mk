@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat cddf23ae365624ab56c3c3aaa91a2f542638fcc9 $(MODULES)
+	.ci/compat 021530c20cfef2198d3f0df016d1e021ee29c6fd $(MODULES)
