@@ -44,7 +44,8 @@
 // For a sub-agent, claim what it may use, and also set [plan.Call.MakesCalls]. The claims then only
 // order it within its message. It holds nothing in the domain, and its nested calls take their own
 // claims, which are not checked against its own. [The tutorial] has examples. Work that continues
-// after its call has returned needs the context that [Detach] returns.
+// after its call has returned needs the context that [Detach] returns. The calls of such work inherit
+// no policy, so apply yours to them explicitly.
 //
 // # Claims that depend on earlier calls
 //

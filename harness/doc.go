@@ -31,7 +31,8 @@
 // one in [the tutorial], which also explains how to declare its tool and keep it in its folder.
 //
 // To limit how many sub-agents work at once, add an [exec.Group] to [Config.Options]. Work that
-// continues after its call has returned needs the context that [exec.Detach] returns.
+// continues after its call has returned needs the context that [exec.Detach] returns. With that
+// context, not even [tool.Run] inherits a policy, so run such calls through your own Pipeline.
 //
 // # Late approvals
 //

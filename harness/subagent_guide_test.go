@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -131,5 +132,55 @@ func TestASubAgentThatFailsSaysWhatHasRun(t *testing.T) {
 		results, _ := pipeline.Run(ctx, delegatingTools(t), calls)
 		assert.True(t, results[0].IsError)
 		assert.Contains(t, results[0].Text(), want)
+	}
+}
+
+func backgroundTool(t *testing.T, pipeline *tool.Pipeline, report func([]tool.Result, error)) *tool.Tool {
+	return newTool(t, tool.Spec[errand, string]{
+		Name:       "delegate",
+		MakesCalls: true,
+		Run: func(ctx context.Context, in errand) (string, error) {
+			background, cancel := context.WithTimeout(exec.Detach(ctx), time.Hour)
+			go func() {
+				defer cancel()
+				results, err := pipeline.Run(background, refundTools(), askModel(background, in.Text))
+				report(results, err) // for example with a note to the outer agent
+			}()
+			return "started", nil
+		},
+	})
+}
+
+func TestASubAgentInTheBackgroundAsksEvenAfterAStop(t *testing.T) {
+	for want, person := range map[tool.Code]struct {
+		allows bool
+		thinks time.Duration
+	}{
+		"":                       {true, time.Minute},
+		tool.ApprovalRejected:    {false, time.Minute},
+		tool.ApprovalUnavailable: {true, 2 * time.Hour},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ask := func(ctx context.Context, _ tool.Question) (tool.Answer, error) {
+				select {
+				case <-time.After(person.thinks):
+					return tool.Answer{Allow: person.allows}, nil
+				case <-ctx.Done():
+					return tool.Answer{}, ctx.Err()
+				}
+			}
+			pipeline, reported := askingPipeline(), make(chan tool.Result)
+			report := func(results []tool.Result, _ error) { reported <- results[0] }
+			tools := newSet(t, backgroundTool(t, pipeline, report))
+			ctx, stop := context.WithCancelCause(user{tenant: "north", session: new(tool.Session), ask: ask}.context())
+			calls := []tool.Call{{Name: "delegate", Arguments: `{"Order":"1","Text":"Refund order 1."}`}}
+			_, err := pipeline.Run(ctx, tools, calls, exec.In(exec.NewDomain()), exec.Tenant(tenantOf))
+			require.NoError(t, err)
+			stop(harness.ErrStopped)
+
+			result := <-reported
+			assert.Equal(t, want, result.Code)
+			assert.Equal(t, want == "", result.Text() == "refunded 1")
+		})
 	}
 }

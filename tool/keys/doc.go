@@ -9,7 +9,8 @@
 //
 // This is not access control. If Classify returns an error, such as for a path outside the root, the
 // call still runs, but alone. So the tool's Run must refuse that path too, for example by opening
-// files through an [os.Root].
+// files through an [os.Root]. If you rely on that, build with Go 1.26.5 or later. On Unix, earlier
+// versions follow a link out of the root if the path ends in a slash (CVE-2026-39822).
 //
 // # Files
 //

@@ -172,6 +172,16 @@ func TestOnlyADetachedContextOutlivesItsCall(t *testing.T) {
 	assert.NoError(t, detached.Err())
 }
 
+func TestABackgroundAgentGetsThePolicyFromDispatch(t *testing.T) {
+	c := join(newWorkspace(t), 0)
+	var detached context.Context
+	start := c.add("start", inItsMessageOnly, func(ctx context.Context) { detached = exec.Detach(ctx) })
+	c.send(t, start, Call{Name: "read_only"})
+	results, err := c.subAgent("edit", "read").dispatch(detached, []Call{edit, read})
+	require.NoError(t, err)
+	assert.Equal(t, []string{"The call did not run: the conversation is read-only", "bread"}, texts(results))
+}
+
 func TestASlowSubAgentDelaysNoUnrelatedCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, start := join(newWorkspace(t), 0), time.Now()
