@@ -21,7 +21,7 @@ func (r *Report) Summary() []string {
 	if r.claimsDisagree {
 		say("By your rules, some calls should have waited for earlier ones. Compare their tools with those rules: " +
 			"correct a tool that claims too little, and narrow a rule that covers more than its tool can use. " +
-			"A rule cannot follow a look-up, so for a tool that has one it must stay wide, and such findings can be harmless.")
+			"But a rule cannot follow a look-up. So keep the rule wide if its tool has a look-up: such findings can be harmless.")
 	}
 	if r.reversed > 0 {
 		say("The first-fit admission can reverse the order of calls even if their claims are right. " +

@@ -103,8 +103,9 @@
 // Step 4 notices a redirect only if a single call causes it. If it takes several, such as those that
 // fill a bin until the next one is used, let the fresh world start one call before that point. The
 // step also tries only a few calls of each tool, and with a small [World.Pairs] it misses many
-// redirects. It helps to give the three calls as examples, with records that fit each other.
-// exec.CheckClaims cannot find such a mistake, because each call has the right claims when it runs.
+// redirects. It helps to give three examples that fit each other: the call that redirects, the one
+// whose look-up it changes, and one that uses the new record. exec.CheckClaims cannot find such a
+// mistake, because each call has the right claims when it runs.
 //
 // The test's log, which go test -v shows, points out some gaps in the search. But the following can
 // be missed without any hint in the log:

@@ -11,11 +11,11 @@ import (
 
 // These bound the time that overtake takes.
 const (
-	pairsPerWatch = 10  // one writer is watched for this many of World.Pairs
-	maxWatched    = 100 // calls that are classified again after such a writer
+	pairsPerWriter = 10  // findSuspects runs one writer for this many of World.Pairs
+	maxWatched     = 100 // calls that are classified again after such a writer
 
 	firstSuspects   = 20 // are tried whatever their tools are
-	suspectsPerPair = 2  // beyond those, for each pair of tools
+	suspectsPerPair = 2  // are tried for each pair of tools, however late they come
 	firstOvertakers = 5  // are tried with a suspect whatever their tools are
 )
 
@@ -25,7 +25,7 @@ const (
 // Few random messages have three calls that fit each other like that. So overtake takes two calls
 // that depend on each other, and adds one that conflicts only with the new claims.
 func (c *checker[W]) overtake(t rapid.TB) failure {
-	c.watchWriters(t)
+	c.findSuspects(t)
 	if len(c.suspects) == 0 {
 		return failure{}
 	}
@@ -45,13 +45,13 @@ func (c *checker[W]) overtake(t rapid.TB) failure {
 	return failure{}
 }
 
-// watchWriters adds to the suspects. The exploration has watched only the claims of the examples,
+// findSuspects adds to the suspects. The exploration has watched only the claims of the examples,
 // whose records may be ones that no call can redirect.
-func (c *checker[W]) watchWriters(t rapid.TB) {
+func (c *checker[W]) findSuspects(t rapid.TB) {
 	// No call passes an exclusive one, so it can redirect or be redirected without harm.
 	safe := filter(c.probes, func(p *probe) bool { return !p.class.Exclusive() })
 	writers := filter(safe, (*probe).writes)
-	for _, writer := range first(c.world.Pairs/pairsPerWatch, writers) {
+	for _, writer := range first(c.world.Pairs/pairsPerWriter, writers) {
 		// A call claims what its look-up reads, so it conflicts with those that can redirect it.
 		conflicts := func(p *probe) bool { return plan.Conflict(writer.class, p.class) }
 		watched := first(maxWatched, filter(safe, conflicts))
@@ -81,8 +81,9 @@ func chooseSuspects(suspects [][]tool.Call) [][]tool.Call {
 
 // A candidate is a call that may serve as the third one, with its classification in a fresh world.
 type candidate struct {
-	call  tool.Call
-	class plan.Call
+	call      tool.Call
+	class     plan.Call
+	isExample bool
 }
 
 // candidates returns the calls that have worked. Those that write come first, because they can
@@ -93,18 +94,20 @@ func (c *checker[W]) candidates(t rapid.TB) []candidate {
 		calls = append(calls, m.calls[0])
 	}
 	calls = distinct(calls)
+	isExample := setOf(c.examples(t))
 
 	w := c.open(t)
 	defer w.close()
 	var candidates []candidate
 	for i, class := range w.classify(calls...) {
-		candidates = append(candidates, candidate{calls[i], class})
+		candidates = append(candidates, candidate{calls[i], class, isExample[calls[i]]})
 	}
 	return candidates
 }
 
 // chooseOvertakers returns calls that conflict with the later call of d only once it is redirected.
 // The first ones can all use other fields of the record, so every tool gets its turn after them.
+// So does every example, because a tool can have several actions that read.
 func chooseOvertakers(d dependence, candidates []candidate) []tool.Call {
 	// A tool with several actions, such as an editor, gets one turn to write and one to read.
 	type turn struct {
@@ -120,7 +123,7 @@ func chooseOvertakers(d dependence, candidates []candidate) []tool.Call {
 			continue
 		}
 		own := turn{tool: third.call.Name, claimsWrite: len(writesOf(third.class)) > 0}
-		if len(chosen) < firstOvertakers || !taken[own] {
+		if len(chosen) < firstOvertakers || !taken[own] || third.isExample {
 			chosen = append(chosen, third.call)
 			taken[own] = true
 		}

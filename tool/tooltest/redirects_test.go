@@ -91,7 +91,9 @@ func (s *records) check(t testing.TB, m mistake, fill func(), all []recordTool) 
 	var declarations []declaration
 	byName := map[string]recordTool{}
 	for _, one := range all {
-		declarations = append(declarations, one.declaration)
+		if _, isKnown := byName[one.name]; !isKnown { // a repeat only adds an example
+			declarations = append(declarations, one.declaration)
+		}
 		byName[one.name] = one
 		world.Examples = append(world.Examples, tool.Call{Name: one.name, Arguments: one.example})
 	}
@@ -185,4 +187,24 @@ func TestFindsALookUpThatAnotherToolRedirects(t *testing.T) {
 	setFlag(t, "rapid.checks", 0) // so that no luck helps
 	assert.Equal(t, 3, timesFound(t, depotFixture, redirectedWrite, 3))
 	assert.Equal(t, 3, timesFound(t, hotelFixture, redirectedRead, 3))
+}
+
+func TestEveryExampleGetsToOvertakeARedirectedCall(t *testing.T) {
+	setFlag(t, "rapid.checks", 0)
+	s := new(records)
+	fill := func() {
+		s.add("van", 2, func(int) record { return record{} })
+		s.add("parcel", 1, func(int) record { return record{Link: "van0"} })
+	}
+	all := []recordTool{
+		{declaration{"reroute", "id to", runsAlone}, "parcel", s.linksTo("van"), `{"id":"parcel0","to":"van1"}`},
+		{declaration{"scan", "id", s.follows("parcel", plan.Writes)}, "parcel", s.countsIn("van"), `{"id":"parcel0"}`},
+	}
+	show := declaration{"show", "id text", func(in arguments) plan.Call { return plan.Reads(in.ID) }}
+	showField := func(r *record, in arguments) (int, error) { return map[string]int{"count": r.Count}[in.Text], nil }
+	for _, field := range []string{"age", "fuel", "height", "seats", "weight", "count"} {
+		all = append(all, recordTool{show, "van", showField, fmt.Sprintf(`{"id":"van1","text":%q}`, field)})
+	}
+	check := func(t testing.TB, _ *rand.Rand, m mistake) { s.check(t, m, fill, all) }
+	assert.Equal(t, 1, timesFound(t, check, redirectedWrite, 1))
 }

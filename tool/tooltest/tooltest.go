@@ -102,6 +102,9 @@ type World[W any] struct {
 //	synctest.Test(t, func(t *testing.T) {
 //		tooltest.Check(struct{ testing.TB }{t}, world, notesTools)
 //	})
+//
+// Rapid then stops after about a day on the fake clock, so tools that sleep for minutes get fewer
+// random messages.
 func Check[W any](t testing.TB, world World[W], tools func(w W) ([]*tool.Tool, error)) {
 	t.Helper()
 	fresh := newChecker(t, world, tools, nil)
