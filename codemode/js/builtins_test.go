@@ -24,8 +24,9 @@ func TestValues(t *testing.T) {
 		`return {u: undefined, d: new Date(0), x: new Date(NaN), r: /a/g, e: new TypeError("t"), p: Promise.resolve(1), b: new Uint8Array([1, 2])}`: `{"d":"1970-01-01T00:00:00.000Z","x":"Invalid Date","r":"/a/g","e":{"name":"TypeError","message":"t"},"p":"[promise: await it]","b":[1,2]}`,
 		`const x = {a: 1}; x.x = x; return [x, x]`: `[{"a":1,"x":"[circular]"},{"a":1,"x":"[circular]"}]`,
 
-		`const b = new ArrayBuffer(2); return [b, new Uint8Array(b), new SharedArrayBuffer(3)]`: `["[ArrayBuffer of 2 bytes]",[0,0],"[SharedArrayBuffer of 3 bytes]"]`,
-		`const b = new ArrayBuffer(2), v = new DataView(b); b.transfer(); return [b, v]`:        `["[ArrayBuffer of 0 bytes]","[DataView]"]`,
+		`const b = new ArrayBuffer(2); return [b, new Uint8Array(b), new SharedArrayBuffer(3)]`: `["[ArrayBuffer: use new Uint8Array(it) to get its bytes]",[0,0],"[SharedArrayBuffer: use new Uint8Array(it) to get its bytes]"]`,
+		`const b = new ArrayBuffer(2), v = new DataView(b); b.transfer(); return v`:             `"[DataView: use methods such as getUint8 to read it]"`,
+		`globalThis.Date = {now: () => 0}; return [null]`:                                       `[null]`,
 		`return new Date("soon")`: `"Invalid Date"`,
 		`return [null, new Set([new Date(NaN)]), Object.assign(new Date(0), {toJSON: () => null})]`: `[null,["Invalid Date"],null]`,
 		`let n = 0; return {get owner() { n++; return null }, get reads() { return n }}`:            `{"owner":null,"reads":1}`,

@@ -52,7 +52,6 @@
 //
 // A returned value never fails by its type. What JSON cannot hold is described: a Map as pairs, an error by its name and
 // message, a function as "[function name]", a cycle as "[circular]". An iterator, such as map.keys(), is only named, with
-// advice on how to get its items, because showing them would use it up. An ArrayBuffer is named with
-// its size, so return a Uint8Array to show its bytes. An invalid Date reads "Invalid Date", or null
-// if it comes from a getter.
+// advice on how to get its items, because showing them would use it up. An ArrayBuffer or a DataView is also named with
+// such advice. An invalid Date reads "Invalid Date", or null if it comes from a getter.
 package js

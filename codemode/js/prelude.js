@@ -4,6 +4,7 @@
   "use strict";
   const { parse, stringify, rawJSON, isRawJSON } = JSON;
   const { isArray } = Array, { isInteger, isSafeInteger, isFinite } = Number, { isError } = Error;
+  const { Date } = globalThis; // a program may replace it with a fake clock
   const objectPrototype = Object.prototype, tag = objectPrototype.toString;
   const kindOf = (value) => tag.call(value).slice(8, -1); // "Date", "Map", "Promise"
   const hide = (object, key, value) => Object.defineProperty(object, key, { value, writable: true, configurable: true });
@@ -139,8 +140,8 @@
       const kind = kindOf(value);
       if (kind === "Promise") return "[promise: await it]";
       if (kind === "RegExp") return String(value);
-      if (kind === "ArrayBuffer" || kind === "SharedArrayBuffer") return `[${kind} of ${value.byteLength} bytes]`;
-      if (kind === "DataView") return "[DataView]"; // its byteLength throws if the buffer is detached
+      if (kind === "ArrayBuffer" || kind === "SharedArrayBuffer") return `[${kind}: use new Uint8Array(it) to get its bytes]`;
+      if (kind === "DataView") return "[DataView: use methods such as getUint8 to read it]";
       if (isError(value)) value = { name: value.name, message: value.message, toolName: value.toolName };
       else if (kind === "Map" || kind === "Set" || ArrayBuffer.isView(value)) value = [...value];
       const looksEmpty = !isArray(value) && Object.keys(value).length === 0;
