@@ -35,9 +35,11 @@ func (s *service) answer(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "send answer=yes, answer=always, answer=no or result=TEXT", http.StatusBadRequest)
 		return
 	}
-	s.serve(w, r, func(ctx context.Context, agent *harness.Agent) (string, error) {
-		return agent.Answer(ctx, r.PathValue("question"), answer)
+	question := r.PathValue("question")
+	out, err := s.run(r.Context(), sessionOf(r), func(ctx context.Context, agent *harness.Agent) (string, error) {
+		return agent.Answer(ctx, question, answer)
 	})
+	respondToAnswers(w, map[string]tool.Answer{question: answer}, out, err)
 }
 
 // answerAll takes the answers to several questions, so that their calls can overlap.
@@ -48,9 +50,27 @@ func (s *service) answerAll(w http.ResponseWriter, r *http.Request) {
 			"QUESTION.answer=yes, always or no, or QUESTION.result=TEXT", http.StatusBadRequest)
 		return
 	}
-	s.serve(w, r, func(ctx context.Context, agent *harness.Agent) (string, error) {
+	out, err := s.run(r.Context(), sessionOf(r), func(ctx context.Context, agent *harness.Agent) (string, error) {
 		return agent.AnswerAll(ctx, byQuestion)
 	})
+	respondToAnswers(w, byQuestion, out, err)
+}
+
+// respondToAnswers tells the client if a question is still open because it has got the wrong kind
+// of answer. The agent's error says so too, but respond shows no errors to clients.
+func respondToAnswers(w http.ResponseWriter, byQuestion map[string]tool.Answer, out reply, err error) {
+	for _, open := range out.Questions {
+		answer := byQuestion[open.ID]
+		switch {
+		case open.External && answer.Allow:
+			http.Error(w, "question "+open.ID+" needs a result, not an approval", http.StatusBadRequest)
+			return
+		case !open.External && answer.Result != nil:
+			http.Error(w, "question "+open.ID+" needs an approval, not a result", http.StatusBadRequest)
+			return
+		}
+	}
+	respond(w, out, err)
 }
 
 // answersIn reads a form in which the name of each field begins with the ID of a question and a dot.

@@ -241,6 +241,21 @@ func TestBadRequests(t *testing.T) {
 	}
 }
 
+func TestTheWrongKindOfAnswerIsABadRequest(t *testing.T) {
+	shop := start(t, t.TempDir(), "")
+	for message, forms := range map[string]struct{ wrong, right string }{
+		"refund 1": {"result=done", "answer=yes"},
+		"print 2":  {"answer=yes", "result=done"},
+	} {
+		chat := newSession("north")
+		question := shop.say(chat, message).Questions[0].ID
+		alone, _ := shop.send(chat+"/"+question, forms.wrong)
+		amongOthers, _ := shop.send(chat+"/answers", question+"."+forms.wrong)
+		corrected, _ := shop.send(chat+"/"+question, forms.right)
+		assert.Equal(t, []int{400, 400, 200}, []int{alone, amongOthers, corrected}, message)
+	}
+}
+
 func TestOnlyTheLogHasTheReasonOfTheDatabase(t *testing.T) {
 	var logged strings.Builder
 	log.SetOutput(&logged)
