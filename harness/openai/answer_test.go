@@ -90,7 +90,7 @@ func TestAPieceThatCanBelongElsewhereDoesNotContinueTheLastCall(t *testing.T) {
 	first, begun, next := pieceEvent(0, "a", "f", "{}"), pieceEvent(0, "b", "g", ""), pieceEvent(1, "", "", rest)
 	for name, stream := range map[string][]string{
 		"it has an id":                      {first, begun, pieceEvent(1, "c", "", rest)},
-		"it has a name":                     {first, begun, pieceEvent(1, "", "h", rest)},
+		"it has a name":                     {first, begun, pieceEvent(1, "", "g", rest)},
 		"its index is too high":             {first, begun, pieceEvent(2, "", "", rest)},
 		"its index is too low":              {first, begun, pieceEvent(0, "c", "h", ""), next},
 		"it is the first, without an index": {pieceEvent(anyIndex, "", "", rest)},

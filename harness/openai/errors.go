@@ -254,9 +254,9 @@ func (s *serverError) codes() string { return s.member("code") + " " + s.member(
 // summary returns the cause and its codes. The rest of a body can quote the conversation.
 func (s *serverError) summary() string { return s.cause() + " " + s.codes() }
 
-// ownWords is summary without what the cause quotes. It is for the verdicts that cut the history or
-// end the retries. Others need the whole cause: LiteLLM puts the provider's codes there, even after
-// a quote, and a validator may name a refused image only by quoting it.
+// ownWords is summary without what the cause quotes. It does not suit every verdict: LiteLLM puts
+// the provider's codes into the cause, even after a quote, and a validator may name a refused image
+// only by quoting it.
 func (s *serverError) ownWords() string { return quotes.OwnWords(s.cause()) + " " + s.codes() }
 
 func (s *serverError) saysNoCredit() bool { return noCredit.MatchString(s.ownWords()) }

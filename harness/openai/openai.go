@@ -70,10 +70,11 @@
 // Each pause is lengthened at random by up to a half, so that agents do not retry in step. If the
 // deadline of the turn ends the retries, its error also names the last failure.
 //
-// An error can quote a call or some reasoning. The quotes of llama.cpp, Ollama, Groq and validators
-// such as Pydantic are recognized. Their words never count as a complaint about the length or the
-// credit, and never make an error within a stream count as a bad request. A quote in an unknown
-// form can still do so, and any quote can be mistaken for another refusal, such as one of reasoning.
+// An error can quote a call or some reasoning. This package knows how llama.cpp, Ollama, Groq and
+// validators such as Pydantic usually begin a quote. From there on, nothing in the message counts
+// as a complaint about the length or the credit, or makes an error within a stream a bad request.
+// A quote in another form can still do so, and any quote can be mistaken for another refusal, such
+// as one of reasoning.
 //
 // An answer is judged by [github.com/keywave-go/keywave/tool.ParseCalls]. So one with several
 // choices, or with the legacy function_call, is an error.

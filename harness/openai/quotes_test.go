@@ -41,6 +41,7 @@ func TestAQuoteDoesNotChangeWhatAnErrorMeans(t *testing.T) {
 		"Failed to parse input at pos 12: <tool_call>%s",
 		"error parsing tool call: raw='%s', err=unexpected end of JSON input",
 		"tool call parsing failed: %s",
+		"tool call validation failed: errors: [missing properties: '%s']",
 		"Extra inputs are not permitted, field: 'messages[1].thought', value: '%s'",
 		"Input should be a valid list [type=list_type, input_value='%s', input_type=str]",
 		"[{'msg': 'Input should be a valid list', 'input': '%s'}]",

@@ -12,6 +12,7 @@ const UnreadableCall = `pars(e|ing) (tool.call|input at pos)|tool.call parsing`
 // Python's notation, and each proxy adds backslashes to it. The comma before it is required,
 // because OpenAI's "Invalid 'input': " introduces its own words.
 var start = regexp.MustCompile(`(?i)` + UnreadableCall +
+	`|tool call validation failed` + // Groq, before the names of wrong arguments
 	`|, value: |input_value=` + // validators, about a value of the request
 	`|,\s*\\*['"](input|failed_generation)\\*['"]:`) // members in the errors of Pydantic and Groq
 
