@@ -1,6 +1,7 @@
 package tooltest
 
 import (
+	"context"
 	"slices"
 	"testing"
 
@@ -33,4 +34,25 @@ func TestEachToolGetsATurnToWriteAndOneToRead(t *testing.T) {
 	d := dependence{before: plan.Writes("old"), after: plan.Writes("new")}
 	want := append(slices.Repeat([]tool.Call{edit}, firstOvertakers), pay, view)
 	assert.Equal(t, want, chooseOvertakers(d, candidates))
+}
+
+func TestExclusiveAndUnrelatedCallsUseUpNoTurns(t *testing.T) {
+	c := &checker[*string]{world: World[*string]{
+		New:    func() (*string, error) { return new(string), nil },
+		Digest: func(link *string) (string, error) { return *link, nil },
+		Pairs:  pairsPerWriter,
+	}}
+	c.tools = func(link *string) ([]*tool.Tool, error) {
+		next, err := tool.New(tool.Spec[struct{}, string]{
+			Name:     "next",
+			Classify: func(struct{}) (plan.Call, error) { return plan.Writes("link", "to/"+*link), nil },
+			Run:      func(context.Context, struct{}) (string, error) { *link += "x"; return "", nil },
+		})
+		return []*tool.Tool{next}, err
+	}
+	exclusive, unrelated := &probe{changes: []change{{}}}, &probe{class: plan.Reads("other")}
+	next := &probe{call: tool.Call{Name: "next"}, class: plan.Writes("link"), changes: []change{{}}}
+	c.probes = append(slices.Repeat([]*probe{exclusive, unrelated}, maxWatched), next)
+	c.findSuspects(t)
+	assert.Equal(t, [][]tool.Call{{next.call, next.call}}, c.suspects)
 }
