@@ -136,51 +136,57 @@ func TestASubAgentThatFailsSaysWhatHasRun(t *testing.T) {
 }
 
 func backgroundTool(t *testing.T, pipeline *tool.Pipeline, report func([]tool.Result, error)) *tool.Tool {
+	askAndWait := askingPipeline().Approve
 	return newTool(t, tool.Spec[errand, string]{
 		Name:       "delegate",
 		MakesCalls: true,
 		Run: func(ctx context.Context, in errand) (string, error) {
-			background, cancel := context.WithTimeout(exec.Detach(ctx), time.Hour)
+			own := &tool.Pipeline{Policy: pipeline.Policy, Approve: askAndWait}    // add your other hooks, but no Session
+			background, cancel := context.WithTimeout(exec.Detach(ctx), time.Hour) // a stop of the turn does not reach it
 			go func() {
 				defer cancel()
-				results, err := pipeline.Run(background, refundTools(), askModel(background, in.Text))
-				report(results, err) // for example with a note to the outer agent
+				results, err := own.Run(background, refundTools(), askModel(background, in.Text))
+				report(results, err)
 			}()
 			return "started", nil
 		},
 	})
 }
 
-func TestASubAgentInTheBackgroundAsksEvenAfterAStop(t *testing.T) {
-	for want, person := range map[tool.Code]struct {
-		allows bool
-		thinks time.Duration
-	}{
-		"":                       {true, time.Minute},
-		tool.ApprovalRejected:    {false, time.Minute},
-		tool.ApprovalUnavailable: {true, 2 * time.Hour},
-	} {
-		synctest.Test(t, func(t *testing.T) {
+func TestSubAgentsInTheBackgroundAskTheirOwnUsersEvenAfterAStop(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		later := func(context.Context, tool.Question) (tool.Answer, error) { return tool.Answer{}, tool.ErrPending }
+		pipeline, reported := &tool.Pipeline{Policy: askingPipeline().Policy, Approve: later}, make(chan tool.Result)
+		report := func(results []tool.Result, _ error) { reported <- results[0] }
+		config := harness.Config{
+			Model:    modelThatCalls("Manager", "delegate", `{"Order":"1","Text":"Refund order 1."}`),
+			Tools:    newSet(t, backgroundTool(t, pipeline, report)),
+			Pipeline: pipeline,
+			Domain:   exec.NewDomain(),
+		}
+		delegate := func(answer tool.Answer, after time.Duration) {
 			ask := func(ctx context.Context, _ tool.Question) (tool.Answer, error) {
 				select {
-				case <-time.After(person.thinks):
-					return tool.Answer{Allow: person.allows}, nil
+				case <-time.After(after):
+					return answer, nil
 				case <-ctx.Done():
 					return tool.Answer{}, ctx.Err()
 				}
 			}
-			pipeline, reported := askingPipeline(), make(chan tool.Result)
-			report := func(results []tool.Result, _ error) { reported <- results[0] }
-			tools := newSet(t, backgroundTool(t, pipeline, report))
-			ctx, stop := context.WithCancelCause(user{tenant: "north", session: new(tool.Session), ask: ask}.context())
-			calls := []tool.Call{{Name: "delegate", Arguments: `{"Order":"1","Text":"Refund order 1."}`}}
-			_, err := pipeline.Run(ctx, tools, calls, exec.In(exec.NewDomain()), exec.Tenant(tenantOf))
+			ctx, stop := context.WithCancelCause(user{ask: ask}.context())
+			defer stop(harness.ErrStopped)
+			agent, _, _ := newAgent(t, config)
+			_, err := agent.Ask(ctx, "Go.")
 			require.NoError(t, err)
-			stop(harness.ErrStopped)
+			synctest.Wait()
+		}
+		always := tool.Answer{Allow: true, Session: true}
 
-			result := <-reported
-			assert.Equal(t, want, result.Code)
-			assert.Equal(t, want == "", result.Text() == "refunded 1")
-		})
-	}
+		delegate(always, 2*time.Hour)
+		delegate(always, time.Minute)
+		assert.Equal(t, "refunded 1", (<-reported).Text(), "the first user's question does not delay it")
+		delegate(tool.Answer{}, time.Minute)
+		assert.Equal(t, tool.ApprovalRejected, (<-reported).Code, "the second user's answer does not allow it")
+		assert.Equal(t, tool.ApprovalUnavailable, (<-reported).Code, "the first user is too late")
+	})
 }
