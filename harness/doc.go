@@ -32,8 +32,8 @@
 //
 // To limit how many sub-agents work at once, add an [exec.Group] to [Config.Options]. Work that
 // continues after its call has returned needs the context that [exec.Detach] returns. With that
-// context, not even [tool.Run] inherits a policy, so give each such task a new [tool.Pipeline] that
-// has yours. The page SERVICES.md has an example.
+// context, not even [tool.Run] inherits a policy, so give each such task a new [tool.Pipeline] with
+// your policy. The page SERVICES.md has an example.
 //
 // # Late approvals
 //

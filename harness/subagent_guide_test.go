@@ -135,18 +135,18 @@ func TestASubAgentThatFailsSaysWhatHasRun(t *testing.T) {
 	}
 }
 
-func backgroundTool(t *testing.T, pipeline *tool.Pipeline, report func([]tool.Result, error)) *tool.Tool {
+func backgroundTool(t *testing.T, pipeline *tool.Pipeline, report func(context.Context, []tool.Result, error)) *tool.Tool {
 	askAndWait := askingPipeline().Approve
 	return newTool(t, tool.Spec[errand, string]{
 		Name:       "delegate",
 		MakesCalls: true,
 		Run: func(ctx context.Context, in errand) (string, error) {
-			own := &tool.Pipeline{Policy: pipeline.Policy, Approve: askAndWait}    // add your other hooks, but no Session
-			background, cancel := context.WithTimeout(exec.Detach(ctx), time.Hour) // a stop of the turn does not reach it
+			own := &tool.Pipeline{Policy: pipeline.Policy, Approve: askAndWait} // add your other fields, but no Session
+			background, cancel := context.WithTimeout(exec.Detach(ctx), time.Hour)
 			go func() {
 				defer cancel()
 				results, err := own.Run(background, refundTools(), askModel(background, in.Text))
-				report(results, err)
+				report(exec.Detach(ctx), results, err) // both ctx and background may have ended
 			}()
 			return "started", nil
 		},
@@ -157,7 +157,10 @@ func TestSubAgentsInTheBackgroundAskTheirOwnUsersEvenAfterAStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		later := func(context.Context, tool.Question) (tool.Answer, error) { return tool.Answer{}, tool.ErrPending }
 		pipeline, reported := &tool.Pipeline{Policy: askingPipeline().Policy, Approve: later}, make(chan tool.Result)
-		report := func(results []tool.Result, _ error) { reported <- results[0] }
+		report := func(ctx context.Context, results []tool.Result, _ error) {
+			assert.NoError(t, ctx.Err(), "it could not open the log")
+			reported <- results[0]
+		}
 		config := harness.Config{
 			Model:    modelThatCalls("Manager", "delegate", `{"Order":"1","Text":"Refund order 1."}`),
 			Tools:    newSet(t, backgroundTool(t, pipeline, report)),

@@ -47,9 +47,9 @@
 //  4. It looks for a call that is not exclusive, and that redirects the look-up of another call, as
 //     giving an order to another customer does. It adds a third call that conflicts only with the
 //     new claims, such as a read of that customer, and lets it overtake the first two.
-//  5. It takes pairs of these calls that may overlap, and tests as many as [World.Pairs] allows.
-//     For a number in the state, such as a balance, it also finds the calls that leave the number
-//     lowest and highest, and pairs them with the calls that name the number's record.
+//  5. It takes pairs of calls from steps 1 to 3 that may overlap, and tests as many as
+//     [World.Pairs] allows. For a number in the state, such as a balance, it also finds the calls
+//     that leave it lowest and highest, and pairs them with the calls that name its record.
 //  6. For each tool that changes the state, it runs up to 8 calls concurrently, 20 times. The
 //     calls start at the same instant, and yield the processor whenever they use their context.
 //     That finds stores that are not safe for concurrent use, such as one file for all records.

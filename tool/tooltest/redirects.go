@@ -11,7 +11,7 @@ import (
 
 // These bound the time that overtake takes.
 const (
-	pairsPerWriter = 10  // findSuspects runs one writer for this many of World.Pairs
+	pairsPerWriter = 10  // findSuspects runs World.Pairs/pairsPerWriter writers
 	maxWatched     = 100 // calls that are classified again after such a writer
 
 	firstSuspects   = 20 // are tried whatever their tools are
