@@ -180,7 +180,7 @@ func TestNoAnswer(t *testing.T) {
 		defer cancel()
 		results, err := tool.Run(ctx, tools, []tool.Call{{Name: "script__wait"}})
 		require.EqualError(t, err, "enough")
-		assert.Equal(t, tool.Cancelled, results[0].Code)
+		assert.Equal(t, tool.TimedOut, results[0].Code)
 		synctest.Wait()
 		assert.Equal(t, "notifications/cancelled", s.methods()[len(s.methods())-1])
 
