@@ -22,7 +22,7 @@ const watchdog = killFunctions + `
 // silence, in whole seconds and at least one. Unwatch reports whether that has happened.
 func StartWatched(cmd *exec.Cmd, bash string, silence time.Duration) (g *Group, unwatch func() bool, err error) {
 	seconds := max(1, int(silence/time.Second)) // the bash of macOS takes no fractions
-	dog := exec.Command(bash, "-p", "-c", watchdog, "watchdog", strconv.Itoa(seconds))
+	dog := exec.Command(bash, "--norc", "-p", "-c", watchdog, "watchdog", strconv.Itoa(seconds))
 	dog.Env, dog.Dir = []string{}, "/"
 	dog.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // or Ctrl+Z would stop it too
 	lines, err := dog.StdinPipe()
