@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -28,8 +30,13 @@ import (
 // A rule for a program that usually only reads, such as "git diff", "sort" or "find", does not
 // cover options and scripts that may write or run something, unless it names them: "git diff" does
 // not include "git diff --output=FILE", but "sort -o" includes "sort -o a a". A rule for sed
-// includes -i, as GNU's sed understands it. Such writes, and git's reads, are covered only for
-// paths in the root. Other reads are covered anywhere, so "cat" allows reading every file.
+// includes -i, as GNU's sed understands it, with no suffix or one that begins with ".", "_" or "~".
+// Such writes, and git's reads, are covered only for paths in the root. Other reads are covered
+// anywhere, so "cat" allows reading every file.
+//
+// All paths are checked before the command starts. So an allowed program that changes files, links
+// or directories, such as mv, rm or git checkout, can lead the rest of its command out of the root.
+// A rule for "git config" lets git's reads run any program, because its settings can name one.
 //
 // No rule applies to a command that sets or uses a variable other than $?, has a substitution,
 // or redirects to or from a file other than /dev/null. A rule whose program is a relative path,
@@ -101,8 +108,9 @@ func (a *analysis) isAllowed(name string, args []arg) bool {
 	return !a.assigned && allKnown(args) && matches(a.allowed, name, args)
 }
 
-// inPlace matches the option with which sed replaces its files, if the backups stay beside them.
-var inPlace = regexp.MustCompile(`^(-[nErsuz]*i|--in-place=?)[\w.~]*$`)
+// inPlace matches the option with which sed replaces its files, if the backups stay beside them
+// and their suffix cannot complete a name such as .git.
+var inPlace = regexp.MustCompile(`^(-[nErsuz]*i|--in-place=?)([._~][\w.~]*)?$`)
 
 // checkAllowed returns an error if a rule matches a reading program, but the arguments behind the
 // rule's words can make it do more. For that, it follows the program without the rule's options.
@@ -116,11 +124,13 @@ func (a *analysis) checkAllowed(name string, args []arg) error {
 		a.writes = true
 		return nil
 	}
-	rest := withoutUnlocked(p, args, start, named)
+	rest, canWrite := withoutUnlocked(p, args, start, named)
 	reader := &analysis{root: a.root, scope: a.scope, call: plan.Free(), steps: a.steps, underRule: true}
 	err := reader.external(name, rest)
+	if name == "sed" && canWrite { // after -i '', GNU's sed takes the script for one more file
+		err = cmp.Or(err, reader.readExisting(args))
+	}
 	a.steps = reader.steps
-	canWrite := !slices.Equal(rest, args)
 	switch {
 	case err != nil:
 		return fmt.Errorf("the rule does not cover these arguments: %w", err)
@@ -159,32 +169,68 @@ var (
 	// unsafeOption matches the options with which rg or a reading command of git writes or runs
 	// something. Git also takes abbreviations.
 	unsafeOption = regexp.MustCompile(`^(--(ou|op|ext|pre(=|$)|hostname-bin|help)|-\w*O)`)
+
+	// blameFile matches the options with which git blame shows another file. Its path starts at the
+	// top of the repository, so it is not the one that the analysis would check.
+	blameFile = regexp.MustCompile(`^--(con|ignore-revs)`)
 )
 
 // ruleCovers reports whether a rule covers an option that the table does not have, as it lacks many
 // harmless ones of git and rg. All arguments count, since it is no longer known which are values.
 func (v *invocation) ruleCovers(option string) bool {
+	if v.name == "git blame" && blameFile.MatchString(option) {
+		return false
+	}
 	gitOrRipgrep := v.marks["PROJECT"] && v.name != "git config"
 	isUnsafe := func(x arg) bool { return unsafeOption.MatchString(x.text) }
 	return gitOrRipgrep && longOption.MatchString(option) && !slices.ContainsFunc(v.all, isUnsafe)
 }
 
-// withoutUnlocked returns the arguments of a program without the options that a rule unlocks. Its
-// options begin at start, and the rule has the arguments before named.
-func withoutUnlocked(p program, args []arg, start, named int) []arg {
-	rest := slices.Clone(args[:start])
+// withoutUnlocked returns the arguments of a program without the options that a rule unlocks, and
+// whether it has any. Its options begin at start, and the rule has the arguments before named.
+func withoutUnlocked(p program, args []arg, start, named int) (rest []arg, found bool) {
+	args = slices.Clone(args) // because it marks some
+	rest = slices.Clone(args[:start])
 	for i := start; i < len(args); i++ {
 		x := args[i]
 		switch {
 		case p.name == "sed" && inPlace.MatchString(x.text):
 			x.text = "-n" // it keeps its place, because it can also be a value or an operand
 			rest = append(rest, x)
+			found = true
 		case p.name == "sed" && x.text == "" && i > 0 && args[i-1].text == "-i": // BSD's "no backup"
 		case i >= named || !p.lacks(x.text):
 			rest = append(rest, x)
+		default:
+			found = true
+			if !strings.Contains(x.text, "=") {
+				doubtFirst(args[i+1:])
+			}
 		}
 	}
-	return rest
+	return rest, found
+}
+
+// readExisting claims those arguments that are the names of files. Most scripts of sed would be
+// refused as paths, such as /x/d or s|../a|../b|, but no file has their names.
+func (a *analysis) readExisting(args []arg) error {
+	for _, x := range args {
+		name, err := systemPath(x.text)
+		if err != nil {
+			continue
+		}
+		if !filepath.IsAbs(name) {
+			name = a.dir + "/" + name // not cleaned, because a name before ".." can be a link
+		}
+		_, err = os.Lstat(name)
+		if err != nil && a.dir != "" {
+			continue
+		}
+		if err := a.read(x); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func isGitData(c plan.Claim) bool {

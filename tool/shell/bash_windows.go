@@ -18,7 +18,7 @@ const runInput = `LC_ALL=C read -r -N %d BASH_EXECUTION_STRING || exit; ` +
 // bashCommand returns the process for a command. The command cannot be an argument: the runtime of
 // Git's bash halves double backslashes in arguments, and cuts them at 8 KB.
 func bashCommand(bash, command string) *exec.Cmd {
-	cmd := exec.Command(bash, "-p", "-c", fmt.Sprintf(runInput, len(command)))
+	cmd := exec.Command(bash, "--norc", "-p", "-c", fmt.Sprintf(runInput, len(command)))
 	cmd.Stdin = strings.NewReader(command)
 	if strings.Contains(command, "\x00") {
 		cmd.Err = errors.New("a command cannot contain a NUL byte")

@@ -53,7 +53,8 @@ func TestEverySpellingThatBashReadsIsClaimed(t *testing.T) {
 		`read -r l <'` + filepath.ToSlash(root.Name()) + `/src/main.go'`,
 		`read -r l <"$PWD/src/main.go"`,
 		`cd '` + pwd + `/src' && read -r l <main.go`,
-		`for f in src/*.go; do read -r l <"${f%/*}/main.go"; done`,
+		`for f in src/*.go; do read -r l <"$f"; done`,
+		`for f in '` + pwd + `'/src/*.go; do read -r l <"$f"; done`,
 	} {
 		command += `; echo "$l"`
 		a, err := analyze(root, command, nil)
@@ -67,7 +68,7 @@ func TestEverySpellingThatBashReadsIsClaimed(t *testing.T) {
 
 func TestPathsThatOnlyBashKnowsRunAlone(t *testing.T) {
 	root := newRoot(t)
-	for _, path := range []string{"/", "/tmp/a", "/etc/*", "/c/*", "{/c,src}/*", `'\tmp'`, "C:a", `'src\..\a'`, "a:b", "NUL"} {
+	for _, path := range []string{"/", "/tmp/a", "/etc/*", "/*", "{/tmp,src}/*", `'\tmp'`, "C:a", `'src\..\a'`, "a:b", "NUL"} {
 		a, err := analyze(root, "cat "+path, nil)
 		assert.Error(t, err, path)
 		assert.True(t, a.call.Exclusive(), path)

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
-	"mvdan.cc/sh/v3/expand"
 	"mvdan.cc/sh/v3/syntax"
 
 	"github.com/keywave-go/keywave/plan"
@@ -17,8 +17,8 @@ import (
 
 // Classify returns how a bash command may overlap other calls if it runs in the root with the variables of [Env].
 //
-// A command that is proven to only read has a claim for each path that it reads, or for the whole root if the paths are not
-// known. Every other command is exclusive, and the error says why, for people.
+// A command that counts as a read has a claim for each path that it reads, or for the whole root if
+// the paths are not known. Every other command is exclusive, and the error says why, for people.
 func Classify(root *keys.Root, command string, opts ...Option) (plan.Call, error) {
 	withoutRules := func(o *options) { o.allowed = nil } // an allowed command can write
 	a, err := analyze(root, command, append(slices.Clip(opts), withoutRules))
@@ -79,12 +79,12 @@ func (a *analysis) parse() error {
 	if len(a.command) > maxLength {
 		return errors.New("it is too long")
 	}
-	if strings.ContainsAny(a.command, "\x00\r") { // bash and the parser treat them differently
-		return errors.New("it contains a control character")
-	}
 	file, err := syntax.NewParser(syntax.Variant(syntax.LangBash)).Parse(strings.NewReader(a.command), "")
 	if err != nil {
 		return fmt.Errorf("it is not valid: %w", err)
+	}
+	if err := checkForms(a.command); err != nil {
+		return err
 	}
 	if len(a.allowed) > 0 && !isLiteral(file) {
 		a.allowed = nil
@@ -118,7 +118,15 @@ func (a *analysis) stmt(s *syntax.Stmt) error {
 			return err
 		}
 	}
-	switch c := s.Cmd.(type) {
+	if slices.ContainsFunc(s.Redirs, canFail) { // bash then skips the command, with its assignments
+		return a.maybe(func() error { return a.body(s.Cmd) })
+	}
+	return a.body(s.Cmd)
+}
+
+// body follows a statement without its redirections.
+func (a *analysis) body(cmd syntax.Command) error {
+	switch c := cmd.(type) {
 	case nil:
 		return nil
 	case *syntax.CallExpr:
@@ -134,6 +142,9 @@ func (a *analysis) stmt(s *syntax.Stmt) error {
 				return err
 			}
 			return a.maybe(func() error { return a.stmt(c.Y) })
+		}
+		if _, isTimed := c.Y.Cmd.(*syntax.TimeClause); isTimed { // after a pipe, time is a program
+			return a.notFollowed(c.Y)
 		}
 		return cmp.Or(a.subshell(c.X), a.subshell(c.Y)) // a pipe
 	case *syntax.Subshell:
@@ -152,15 +163,21 @@ func (a *analysis) stmt(s *syntax.Stmt) error {
 	case *syntax.WhileClause:
 		return a.repeat(func() error { return cmp.Or(a.stmts(c.Cond), a.stmts(c.Do)) })
 	}
-	return a.notFollowed(s.Cmd)
+	return a.notFollowed(cmd)
 }
 
 func (a *analysis) notFollowed(n syntax.Node) error {
-	text := a.command[n.Pos().Offset():n.End().Offset()]
+	return fmt.Errorf("%s is not followed", cite(a.source(n)))
+}
+
+func (a *analysis) source(n syntax.Node) string { return a.command[n.Pos().Offset():n.End().Offset()] }
+
+// cite quotes the beginning of a text, for a reason that a person reads.
+func cite(text string) string {
 	if len(text) > 40 {
 		text = strings.ToValidUTF8(text[:40], "") + "…"
 	}
-	return fmt.Errorf("%q is not followed", text)
+	return strconv.Quote(text)
 }
 
 // count bounds the time that the analysis takes.
@@ -288,7 +305,7 @@ func (a *analysis) simple(c *syntax.CallExpr) error {
 		if set.Value != nil {
 			known, err := a.inspect(set.Value)
 			if err == nil && known {
-				value, err = expand.Literal(a.config(), set.Value)
+				value, err = a.value(set.Value)
 			}
 			if err != nil {
 				return err
@@ -314,47 +331,5 @@ func (a *analysis) simple(c *syntax.CallExpr) error {
 }
 
 var errUnknownName = errors.New("the name of a command is not known before it runs")
-
-func (a *analysis) redirect(r *syntax.Redirect) error {
-	if r.N != nil && !isNumber(r.N.Value) {
-		return errors.New("it sets a variable to a descriptor")
-	}
-	if r.Op == syntax.Hdoc || r.Op == syntax.DashHdoc {
-		if r.Hdoc == nil {
-			return nil
-		}
-		_, err := a.inspect(r.Hdoc)
-		return err
-	}
-	if r.Op == syntax.WordHdoc {
-		_, err := a.inspect(r.Word)
-		return err
-	}
-	args, err := a.words([]*syntax.Word{r.Word})
-	switch {
-	case err != nil:
-		return err
-	case len(args) != 1 || !args[0].known:
-		return errors.New("the file of a redirection is not known before it runs")
-	}
-	a.relyOn(args[0])
-	to := args[0].text
-	switch r.Op {
-	case syntax.RdrIn:
-		if strings.HasPrefix(to, "/dev/tcp") || strings.HasPrefix(to, "/dev/udp") {
-			return errors.New("it opens a connection")
-		}
-		return a.read(args[0])
-	case syntax.RdrOut, syntax.AppOut, syntax.RdrClob, syntax.RdrAll, syntax.AppAll:
-		if to == "/dev/null" {
-			return nil
-		}
-	case syntax.DplOut, syntax.DplIn:
-		if to == "-" || isNumber(to) {
-			return nil
-		}
-	}
-	return fmt.Errorf("it writes %s", to)
-}
 
 func isNumber(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }

@@ -52,9 +52,8 @@ var reads = []struct{ command, claims string }{
 	{`cat "$(ls)"`, "?, ."},
 	{"x=$(echo /etc); echo $x/*", "?, ."},       // lists a directory
 	{"xa=/etc/hosts; x=a; cat $x{a,b}", "?, ."}, // $xa and $xb
-	{"x='*/etc/hosts'; cat ${x#'*'}", "?, ."},
-	{"f=src/main.go; cat ${f%/*}/main.go; cat <<< $(ls)", "src/main.go, ."},
-	{"cat <<E\n$(head -1 a)\nE", "a"},
+	{`f=src/main.go; cat "${f%/*}/main.go"`, "?, ."},
+	{"f=src/main.go; cat ${f}; cat <<< $(ls)", "src/main.go, ."},
 	{"cd src && cat main.go; cat ../a", "src, src/main.go, a, ."},
 	{"(cd src); cat a", "src, a"},
 	{"cat a && cd src && cat main.go", "a, src, src/main.go"},
@@ -103,7 +102,7 @@ var reads = []struct{ command, claims string }{
 	{`find src -name -type f -exec cat {} +`, "?, ."},
 	{`find src -type f -name '(' -o -name ')' -exec cat {} +`, "?, ."},
 	{"cat a; echo exit=$?", "a"},
-	{"echo ${?/0/*}", "?, ."},
+	{"echo ${PIPESTATUS/0/*}", "?, ."},
 	{"echo *$?", "?, ."},
 	{"SOURCES=src; ls $SOURCES", "src"},
 	{"ps aux | grep go; pgrep -l go", "?"},
@@ -175,6 +174,7 @@ var traps = []string{
 	"git log --format=%+G?", "git log '--format=% GS'", "git for-each-ref --format \"$x\"", "printf 'abc%n' PATH; ls", "printf %-3n x", "printf \"a$x\"", "jq -n 'import \"a\" as $a {search: \"/etc\"}; $a'", "jq \"$x\" a", "strings @/etc/passwd", "strings -n \"$x\" a", "awk 1 /inet/tcp/0/a/80",
 	// The parser expands these in another way than bash.
 	"cat x=~/a", "x=y:~/a; cat $x", "cat ~:/a", "cat [*a-[a-z]", "p='[*a-[a-z]'; cat $p",
+	"x='*/etc/hosts'; cat ${x#'*'}", "echo ${?/0/*}", "cat <<E\n$(head -1 a)\nE",
 	// Without GNU's options after operands, these write.
 	"xxd a -p", "uniq a -c", "sed 'w x' -e p a", "uniq a --",
 	// A wrapper does what its command does, with any arguments that it adds.

@@ -11,6 +11,8 @@
 // The root is the directory in which commands start. Use [Allow] to name other commands that need
 // no approval, such as "go test".
 //
+// The analysis guards against a model's mistakes. It is not a sandbox: see [Policy].
+//
 // # How a command runs
 //
 // A command has no input and no terminal, and git opens no editor in it. It behaves as in an
@@ -76,6 +78,31 @@
 //	find . -exec wc -l {} +       a link can lead out of the root; with -type f, it is allowed
 //	ps aux                        the arguments of other processes can contain secrets
 //
+// # Which text is followed
+//
+// The package's parser is not bash. On unusual text the two can disagree, even about what is quoted
+// and what is a command. So a command is analyzed only if all of its text has one of the plain
+// forms that forms.go lists:
+//
+//   - words, quotes, escaped characters, and $'…' with \n, \r, \t or \x80 to \xff
+//   - operators, redirections, blocks, subshells, $(…) and <(…)
+//   - $f, ${f}, ${#f} and ${f[0]}, and ${f:-a}, ${f%.go} or ${f/a/b} with only plain text inside
+//   - braces such as {}, {a,b} and {1..9}, without quotes, variables or further braces in them
+//   - comments, and a line that is continued after a space
+//
+// A command with any other text runs alone and needs approval, whatever [Allow] and [Overlap] say.
+// That includes here-documents, backquotes, arithmetic, and control characters other than tabs and
+// line feeds.
+//
+// Within trusted text, the analysis predicts only those arguments that all versions of bash agree
+// on. It knows the whole value of a variable, but not a part such as ${f%.go}, so it asks about a
+// command that takes a path from one. It knows ~ and ~/a, but no other use of a tilde. It matches
+// patterns with *, ? and sets such as [a-z_]. These patterns are not followed:
+//
+//	.*             before bash 5.2, it also matches ".."; .[!.]* is followed
+//	[[:alpha:]]    a set with a class or with quotes
+//	a?, [ab]       in a directory with a name that is not ASCII, whose length depends on the locale
+//
 // # Git
 //
 // A git command that only reads claims the nearest repository. If that repository begins above the
@@ -136,23 +163,25 @@
 // the two seconds of grace.
 //
 // The paths /c/a, C:/a and 'C:\a' name the same file. A command runs alone and needs approval if it
-// has any other path that begins with a slash, such as /tmp/a. The same goes for a command with a
-// pattern that is absolute, or that contains quotes or variables.
+// has any other path that begins with a slash, such as /tmp/a.
 //
 // The analysis follows symbolic links and junctions. It does not follow the files with which MSYS2
 // can imitate links, and does not know that MSYS2 opens a.exe if there is no file named a.
 //
 // # What the analysis relies on
 //
-// A classification is valid for a command that runs with bash -p, in the environment of this
-// process plus the variables of [Env]. The package is not a sandbox. It trusts the machine, and
-// relies on the following:
+// A classification is valid for a command that runs with bash --norc -p, in the environment of this
+// process plus the variables of [Env]. The package trusts the machine, and relies on the following:
 //
 //   - PATH leads to the usual programs, and not to files that the agent writes.
 //   - Git's settings name no program that writes. Git runs programs from its settings for external
 //     diffs, text conversion, filters and the hook post-index-change. In a partial clone, git also
 //     fetches the objects that it lacks.
 //   - Other processes do not change links while a command runs.
+//   - The locale's encoding is ASCII or UTF-8, and its order of names does not matter. In most
+//     locales, bash sorts the matches of a pattern differently from the analysis, and before bash
+//     5.0, [a-z] also matches capitals. The claims still hold, but [Policy] can miss a link among
+//     those matches.
 //
 // A search through a directory can follow links that lead out of the root, if its options say so.
 // [Policy] asks for approval of such a search.

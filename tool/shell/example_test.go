@@ -67,7 +67,8 @@ func Example() {
 	// [exit code 1]
 }
 
-// How do I classify the commands of a shell tool of my own? Run them with bash -p in the root, and with shell.Env.
+// How do I classify the commands of a shell tool of my own? Run them with bash --norc -p in the
+// root, and with shell.Env.
 func ExampleClassify() {
 	root, remove := newRoot()
 	defer remove()

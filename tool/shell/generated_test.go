@@ -3,7 +3,6 @@ package shell
 import (
 	"crypto/sha3"
 	"maps"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -113,35 +112,6 @@ func TestTheSeedOfTheFuzzerIsAWholeScript(t *testing.T) {
 		finished = true
 	})
 	assert.True(t, finished)
-}
-
-// Where the policy trusts its own expansion of a variable, the claimed file is the one that bash
-// means.
-func TestExpansionsAgreeWithBash(t *testing.T) {
-	root := newRoot(t)
-	const setUp = "x=data/a.txt; "
-	var words []string
-	for _, operator := range grammar["OPERATOR"] {
-		for _, operand := range []string{"", "a", "d", "t", "*", "?", "/*", "*/", "''", "[", "&", "$x"} {
-			word := `"_${x` + operator + operand + `}"`
-			if !asks(t, root, setUp+"cat "+word) {
-				words = append(words, word)
-			}
-		}
-	}
-	require.Contains(t, words, `"_${x:-}"`)
-	bash := exec.Command("bash")
-	bash.Stdin = strings.NewReader(setUp + `printf '%s\n' ` + strings.Join(words, " "))
-	out, err := bash.Output()
-	require.NoError(t, err)
-	paths := strings.Fields(string(out))
-	require.Len(t, paths, len(words))
-	for i, word := range words {
-		want, err := root.Reads(paths[i])
-		require.NoError(t, err)
-		got, _ := Classify(root, setUp+"cat "+word)
-		assert.True(t, got.Covers(want.Claims[0]), "%s is %s, not %v", word, paths[i], got.Claims)
-	}
 }
 
 func TestExportedVariablesInSmallLettersAreAskedAbout(t *testing.T) {

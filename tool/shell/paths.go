@@ -19,6 +19,9 @@ import (
 func (a *analysis) enter(dir string) {
 	a.dir = dir
 	a.vars["PWD"] = bashPath(dir)
+	if a.linked {
+		delete(a.vars, "PWD")
+	}
 }
 
 // cd follows a change of the working directory. It must be sure to succeed, because the commands after it depend on it.
@@ -47,7 +50,8 @@ func (a *analysis) cd(args []arg) error {
 	if err != nil {
 		return fmt.Errorf("cd %s may fail", to)
 	}
-	a.linked = dir != path || a.linked && !filepath.IsAbs(to)
+	hasOtherName := dir != path || strings.HasPrefix(to, "//") // bash keeps both slashes
+	a.linked = hasOtherName || (a.linked && !filepath.IsAbs(to))
 	a.unsure = a.unsure || path != a.root.Name()
 	a.enter(dir)
 	return nil
@@ -73,15 +77,6 @@ func (a *analysis) absolute(path string) (string, error) {
 		return "", fmt.Errorf("only the system knows where %s leads", rest) // a name before ".." can be a link
 	}
 	return filepath.Clean(path), nil
-}
-
-// readDir lists a directory whose path is spelled as in a command.
-func readDir(dir string) ([]os.DirEntry, error) {
-	dir, err := systemPath(dir)
-	if err != nil {
-		return nil, err
-	}
-	return links.ReadDir(dir)
 }
 
 // follow returns the claims of a command that reads an absolute path. The first is the path's own.

@@ -2,14 +2,11 @@ package shell
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
-
-	"mvdan.cc/sh/v3/syntax"
 )
 
 // bashPath returns an absolute path as bash spells it: /c/a for C:\a.
@@ -42,18 +39,4 @@ func systemPath(path string) (string, error) {
 		return "", fmt.Errorf("only bash knows where %s leads", path)
 	}
 	return drive + rest, nil
-}
-
-// bashMatches returns the matches of a pattern as bash spells them. On Windows, the parser takes
-// the escapes in a pattern for separators and /c/* for a relative path, so only plain relative
-// patterns are followed.
-func bashMatches(pattern *syntax.Word, matches []string) ([]string, error) {
-	text := pattern.Lit()
-	if text == "" || strings.ContainsAny(text, `\:`) || strings.ContainsAny(text[:1], "/~{") {
-		return nil, errors.New("on Windows, only relative patterns without quotes or variables are followed")
-	}
-	for i, match := range matches {
-		matches[i] = filepath.ToSlash(match)
-	}
-	return matches, nil
 }

@@ -20,7 +20,7 @@ func (a *analysis) run(name string, args []arg) error {
 		builtin = a.readLine
 	case short == "test", short == "[":
 		builtin = a.test
-	case name == "set" && !slices.ContainsFunc(args, func(x arg) bool { return !harmlessSet.MatchString(x.text) }):
+	case name == "set" && isHarmlessSet(args):
 		builtin = func([]arg) error { return nil }
 	default:
 		return a.external(short, args)
@@ -63,6 +63,12 @@ func (a *analysis) external(name string, args []arg) error {
 
 // harmlessSet matches the arguments of set that do not change what words mean.
 var harmlessSet = regexp.MustCompile(`^([-+][eu]*o?|pipefail)$`)
+
+func isHarmlessSet(args []arg) bool {
+	printsEnvironment := len(args) == 0
+	isOther := func(x arg) bool { return !harmlessSet.MatchString(x.text) }
+	return !printsEnvironment && !slices.ContainsFunc(args, isOther)
+}
 
 // gitCanDoMore matches arguments for which git runs a program that checks signatures, or writes a file. They are refused
 // wherever they are, in case git understands the options before them in another way than the table.
@@ -158,6 +164,7 @@ type invocation struct {
 	used      []string // the names of its options, except for numbers
 	separated int      // how many arguments follow "--"
 	underRule bool     // see [analysis]
+	doubtful  bool     // it has passed an argument with mayBeValue, so others may have another role too
 }
 
 // usesOnly reports whether all options of the invocation are in a list with spaces between them.
@@ -191,6 +198,9 @@ func (a *analysis) invoke(name string, p program, args []arg, first bool) error 
 			if err := a.open(v, x, ended); err != nil {
 				return err
 			}
+		}
+		if err := a.coverOtherRoles(v, x, ended); err != nil {
+			return err
 		}
 		switch {
 		case !ended && x.text == "--" && !p.marks["WORDS"]: // find has options after it
@@ -281,90 +291,6 @@ func (v *invocation) next() arg {
 	x := v.args[0]
 	v.args = v.args[1:]
 	return x
-}
-
-// option follows an option, which can be several letters.
-func (a *analysis) option(v *invocation, text string) error {
-	if isNumber(text[1:]) && v.marks["-#"] {
-		return nil
-	}
-	if v.name == "find" && text == "-exec" {
-		return a.findExec(v)
-	}
-	name, value, attached := text, "", false
-	letter := false
-	switch {
-	case v.marks["WORDS"]:
-		name = "-" + text
-	case strings.HasPrefix(text, "--"):
-		name, value, attached = strings.Cut(text, "=")
-	default:
-		letter = true
-		name, value = text[:2], text[2:]
-		attached = value != ""
-	}
-	kind, ok := v.options[name]
-	if !ok && v.underRule && v.ruleCovers(text) {
-		return nil
-	}
-	if !ok || letter && strings.HasPrefix(value, "-") || letter && attached && kind != "" && v.marks["APART"] {
-		return fmt.Errorf("%s %s is not known to only read", v.name, text)
-	}
-	v.used = append(v.used, name)
-	switch kind {
-	case "=", "==", "@", "%":
-		x, values := arg{text: value, known: true}, 1
-		if kind == "==" {
-			values = 2
-		}
-		for i := range values {
-			if i > 0 || !attached {
-				x = v.next()
-			}
-			if name == "--format" && !x.known { // see gitCanDoMore
-				return fmt.Errorf("the format of %s is not known before it runs", v.name)
-			}
-			if !x.quoted {
-				if err := a.open(v, x, false); err != nil {
-					return err
-				}
-			}
-		}
-		switch kind {
-		case "@":
-			if v.name == "tar" && (!x.known || strings.Contains(x.text, ":")) {
-				return fmt.Errorf("tar can open a connection for %q", x.text)
-			}
-			return a.read(x)
-		case "%":
-			v.given = true
-			return v.check(x)
-		}
-		return nil
-	case "+":
-		return nil
-	case "?":
-		if !attached && len(v.args) > 0 && v.args[0].known && !strings.HasPrefix(v.args[0].text, "-") {
-			v.next()
-		}
-		return nil
-	case "!":
-		v.given = true
-	case ".":
-		v.here = true
-	case "&":
-		a.claimRoot()
-	case "*":
-		v.here = true
-		if err := a.read(arg{text: a.root.Name(), known: true}); err != nil {
-			return err
-		}
-		a.ask = "it can follow links that lead out of the working directory"
-	}
-	if letter && attached {
-		return a.option(v, "-"+value)
-	}
-	return nil
 }
 
 // test follows a condition. Some of its operators make bash evaluate text, which can contain commands.

@@ -57,8 +57,11 @@ var (
 	sedCommand = regexp.MustCompile(`^[pPdDnNgGhHxlqQ=][ \t]*[0-9]*[ \t]*([;}\n]|$)`)
 	sedFlags   = regexp.MustCompile(`^[gpiImM0-9]*[ \t]*([;}\n]|$)`)
 	sedAddText = regexp.MustCompile(`(?s)^[aic](\\.|[^\\\n])+\n?$`)
-	sedSet     = regexp.MustCompile(`^\[\^?\]?([^]\\[]|\[:[a-z]+:\])*\]`)
+	sedSet     = regexp.MustCompile(`^\[\^?(\]\[?)?([^]\\[]|\[:[a-z]+:\])*\]`)
 )
+
+// sedDelimiters are those that all versions of sed treat alike.
+const sedDelimiters = `/|#,:;@!%~=_+-&?.*"'`
 
 // sedOnlyEdits reports whether a sed script neither reads or writes other files nor runs commands. It does not know all of
 // sed. With addsText, its last command may be a, i or c.
@@ -85,11 +88,7 @@ func sedOnlyEdits(script string, addsText bool) bool {
 		}
 		end := sedCommand
 		if s != "" && (s[0] == 's' || s[0] == 'y') && len(s) > 2 {
-			isRegexp, delimiter := s[0] == 's', s[1]
-			if s, ok = afterDelimiter(s[2:], delimiter, isRegexp); ok {
-				s, ok = afterDelimiter(s, delimiter, false)
-			}
-			if !ok {
+			if s, ok = afterOperands(s); !ok {
 				return false
 			}
 			end = sedFlags
@@ -101,6 +100,24 @@ func sedOnlyEdits(script string, addsText bool) bool {
 	}
 }
 
+// afterOperands returns what follows the two operands of a command s or y.
+func afterOperands(command string) (rest string, ok bool) {
+	isRegexp, delimiter := command[0] == 's', command[1]
+	if strings.IndexByte(sedDelimiters, delimiter) < 0 {
+		return "", false
+	}
+	rest, ok = afterDelimiter(command[2:], delimiter, isRegexp)
+	if !ok {
+		return "", false
+	}
+	rest, ok = afterDelimiter(rest, delimiter, false)
+	operands := strings.TrimSuffix(command, rest)
+	if !isRegexp && strings.Contains(operands, "[") { // BusyBox sees a set in y too
+		return "", false
+	}
+	return rest, ok
+}
+
 // afterDelimiter returns what follows the next delimiter in a sed script.
 func afterDelimiter(s string, delimiter byte, isRegexp bool) (rest string, ok bool) {
 	for s != "" {
@@ -108,14 +125,27 @@ func afterDelimiter(s string, delimiter byte, isRegexp bool) (rest string, ok bo
 		switch {
 		case s[0] == delimiter:
 			return s[1:], true
+		case strings.HasPrefix(s, `\c`): // in GNU sed 4.10, it also takes a delimiter that follows it
+			return "", false
 		case s[0] == '\\':
 			skip = 2
 		case isRegexp && s[0] == '[':
-			if skip = len(sedSet.FindString(s)); skip == 0 {
+			set := sedSet.FindString(s)
+			if !endsAlike(set, delimiter) {
 				return "", false
 			}
+			skip = len(set)
 		}
 		s = s[min(skip, len(s)):]
 	}
 	return "", false
+}
+
+// endsAlike reports whether all versions of sed find the same delimiter after a match of sedSet.
+func endsAlike(set string, delimiter byte) bool {
+	if set == "" || set == "[]" || set == "[^]" { // a "]" at the start is a member, not the end
+		return false
+	}
+	_, afterBracket, _ := strings.Cut(set, "]") // BusyBox ends a set with its first class
+	return strings.IndexByte(afterBracket, delimiter) < 0
 }

@@ -5,20 +5,18 @@ package shell
 import (
 	"os"
 	"os/exec"
-
-	"mvdan.cc/sh/v3/syntax"
 )
 
 func findBash() (string, error) { return exec.LookPath("bash") }
 
 // bashCommand returns the process for a command. With -p, bash takes no functions from the
-// environment.
-func bashCommand(bash, command string) *exec.Cmd { return exec.Command(bash, "-p", "-c", command) }
+// environment. Without --norc, it would read ~/.bashrc if sshd has started the host.
+func bashCommand(bash, command string) *exec.Cmd {
+	return exec.Command(bash, "--norc", "-p", "-c", command)
+}
 
 // On these systems, bash and Go spell paths alike. See paths_windows.go.
 
 func bashHome() string                       { return os.Getenv("HOME") }
 func bashPath(path string) string            { return path }
 func systemPath(path string) (string, error) { return path, nil }
-
-func bashMatches(_ *syntax.Word, matches []string) ([]string, error) { return matches, nil }

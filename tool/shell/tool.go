@@ -39,6 +39,9 @@ func newOptions(opts []Option) options {
 // They must bear to run at the same time as themselves and each other. [Policy] still asks about them,
 // unless [Allow] names them too. Its rules are written like those of Allow. Nothing in them is
 // expanded, so one with a pattern, a variable or an operator matches only those very characters.
+//
+// A rule covers all further arguments, also options that write. With "go test", the command
+// "go test -coverprofile=c.out" can overlap a read of c.out.
 func Overlap(commands ...string) Option {
 	return func(o *options) {
 		for _, command := range commands {
@@ -98,9 +101,15 @@ func New(root *keys.Root, opts ...Option) (*tool.Tool, error) {
 	})
 }
 
-// Policy returns the verdict on a call of the tool of [New], for [tool.Pipeline]. A command is allowed if it is proven to only
-// read below the root, and no variable of the environment that could contain a key, or if [Allow] says
-// so. A person is asked about every other one.
+// Policy returns the verdict on a call of the tool of [New], for [tool.Pipeline]. It allows a
+// command if the analysis finds that it only reads below the root, and uses no variable of the
+// environment that could contain a key, or if [Allow] says so. A person is asked about every other
+// one.
+//
+// The analysis guards against a model's mistakes, and cannot be relied on to stop a command that
+// was crafted to fool it. Any text that a model reads can tell it to write such a command. So run
+// an agent that reads untrusted text, such as web pages or other people's issues, in a container or
+// a sandbox.
 func Policy(root *keys.Root, call *tool.Invocation, opts ...Option) tool.Verdict {
 	var in arguments
 	if err := json.Unmarshal(call.Arguments, &in); err != nil {

@@ -48,7 +48,7 @@ func (tr *tracer) writes(command string, env []string) (found []string) {
 	tr.time = tr.time.Add(time.Minute) // otherwise git has no reason to write its index
 	require.NoError(tr.t, os.Chtimes(filepath.Join(tr.root.Name(), "a"), tr.time, tr.time))
 	log := filepath.Join(tr.t.TempDir(), "trace")
-	cmd := exec.Command("strace", "-f", "-qq", "-s", "200", "-e", "trace=%file", "-e", "signal=none", "-o", log, "bash", "-p", "-c", command)
+	cmd := exec.Command("strace", "-f", "-qq", "-s", "200", "-e", "trace=%file", "-e", "signal=none", "-o", log, "bash", "--norc", "-p", "-c", command)
 	cmd.Dir, cmd.Env = tr.root.Name(), append(os.Environ(), env...)
 	if err := cmd.Run(); cmd.ProcessState == nil {
 		require.NoError(tr.t, err)

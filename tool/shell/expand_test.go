@@ -1,0 +1,115 @@
+package shell
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/plan"
+	"github.com/keywave-go/keywave/tool/internal/ostest"
+	"github.com/keywave-go/keywave/tool/keys"
+)
+
+// newRootWithLinks returns a root from which some links lead to the file ../secret.
+func newRootWithLinks(t *testing.T) *keys.Root {
+	ostest.NeedSymlinks(t)
+	top := openRoot(t, t.TempDir())
+	for _, name := range []string{"secret", "root/a", "root/.a", "root/d/e/a", "root/d/.gi", "root/[id]/a", "root/u/a", "root/.git/config"} {
+		require.NoError(t, top.MkdirAll(filepath.Dir(name), 0o755))
+		require.NoError(t, top.WriteFile(name, nil, 0o644))
+	}
+	for _, name := range []string{"out", "d/out", "d/z.zip", "d/y.ZIP", "[id]/out", "u/é", "d/-i"} {
+		require.NoError(t, top.Symlink(filepath.Join(top.Name(), "secret"), "root/"+name))
+	}
+	require.NoError(t, top.Symlink("d/e", "root/in"))
+	return openRoot(t, top.Name(), "root")
+}
+
+// In some version of bash or some locale, each of these can write, run another program, or read
+// outside the root.
+func TestArgumentsThatAreNotPlainAreAskedAbout(t *testing.T) {
+	root := newRootWithLinks(t)
+	t.Setenv("HOME", root.Name())
+	for _, command := range []string{
+		"printf {,-v} 'a[$(touch M)]' x",
+		"x=-oM; for y in {,}; do x=a; done; sort $x a",
+		`x=' -fprint'; find . -name ""$x M`,
+		"x='a -name'; find . -name $x$ -name -fprint -name",
+		"cat ~-/a", "cat {,a}~/../secret", `cat ~""/a`,
+		`x='.\.'; cat $x/secret`,
+		"x=é-oM; sort ${x#??} a",
+		"cd in; cat $PWD/a", "cd /$PWD; cat $PWD/a",
+		`echo "$(sort "{-oM,a}")"`, `echo "$(cat "d/ou{s..u}")"`,
+		// Patterns.
+		"cat '[id]'/*", "cat d/ou['!'t]", "cat d/ou[tz-a]", "cat u/??", "cat u/[a]*", "cat .[.]/secret",
+		"grep -r x .*", "echo .?", "echo *//a", "echo d/*/", "if true; then cd d; fi; echo *",
+		// Redirections.
+		"x=-oM; { x=a; } <missing; sort $x a",
+		"x=-oM; { x=a; } >&7; sort $x a",
+		"x=-oM; { { x=a; } 2>&1; sort $x a; } >&-",
+		"find . -name 2>&-'' -fprint M",
+		"uniq a 9999999999>/dev/null", "ls >&9999999999",
+		": | time x=d/program",
+	} {
+		assert.True(t, asks(t, root, command), command)
+	}
+}
+
+func TestPlainArgumentsNeedNoApproval(t *testing.T) {
+	root := newRootWithLinks(t)
+	t.Setenv("HOME", root.Name())
+	for _, command := range []string{
+		"echo * *.* ?* .[!.]* .??* .a* [a-z]* [post-id] d/e/*/ d//e/* u/* [", "jq .[] a", "ls ~/d/e ~/'a' HEAD~1",
+		`for d in d/e/; do ls $d/*; done`, "x='a  d/e/*'; cat $x", "cd d 2>/dev/null && cat e/a",
+		"cd d 2>&1 && cat e/a 2>&-", "time cat a | wc", "x=$(cat {a,.a})",
+		`x=a; echo "$(grep -E "a{2,4}${x},${x}" a | awk '{print $1,$2}')"`,
+	} {
+		assert.False(t, asks(t, root, command), command)
+	}
+}
+
+func TestAnEscapedPathInAVariableIsClaimed(t *testing.T) {
+	root := newRoot(t)
+	for path, command := range map[string]string{
+		"app/[id]/page.tsx":   `F=app/\[id\]/page.tsx; cat "$F"`,
+		"app/(auth)/page.tsx": `F=app/\(auth\)/page.tsx; sed -n 1,5p $F`,
+		"My Docs/a.md":        `D=My\ Docs; grep -r e "$D"`,
+	} {
+		edit, err := root.Writes(path)
+		require.NoError(t, err)
+		class, err := Classify(root, command)
+		require.NoError(t, err)
+		assert.True(t, plan.Conflict(class, edit), command)
+		assert.False(t, asks(t, root, command), command)
+	}
+}
+
+func TestAnAbsolutePatternReadsOnlyWhatItLists(t *testing.T) {
+	root := newRoot(t)
+	relative, err := Classify(root, "ls src/*.go")
+	require.NoError(t, err)
+	absolute := "'" + bashPath(root.Name()) + "'"
+	for _, pattern := range []string{absolute + "/src/*.go", `"$PWD"/src/*.go`} {
+		class, err := Classify(root, "ls "+pattern)
+		require.NoError(t, err)
+		assert.Equal(t, relative, class, pattern)
+		assert.False(t, asks(t, root, "ls "+pattern), pattern)
+	}
+	for _, pattern := range []string{"../*", absolute + "/../*", absolute + "*/src/*", absolute + "/{src,..}/*"} {
+		assert.True(t, asks(t, root, "echo "+pattern), pattern)
+	}
+}
+
+// The bash of Debian and others reads ~/.bashrc if it finds these variables, even with -p and -c.
+func TestCommandsOfAHostThatSSHHasStartedIgnoreBashrc(t *testing.T) {
+	home := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(home, ".bashrc"), []byte("echo bashrc\n"), 0o644))
+	t.Setenv("HOME", home)
+	t.Setenv("SSH_CLIENT", "192.0.2.1 1 22")
+	t.Setenv("SHLVL", "0")
+	result := runCommand(t, t.Context(), newRoot(t), arguments{Command: "echo command"})
+	assert.Equal(t, "command\n", result.Text())
+}

@@ -1,0 +1,166 @@
+package shell
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+)
+
+// option follows an option, which can be several letters.
+func (a *analysis) option(v *invocation, text string) error {
+	if isNumber(text[1:]) && v.marks["-#"] {
+		return nil
+	}
+	if v.name == "find" && text == "-exec" {
+		return a.findExec(v)
+	}
+	name, value, attached := text, "", false
+	letter := false
+	switch {
+	case v.marks["WORDS"]:
+		name = "-" + text
+	case strings.HasPrefix(text, "--"):
+		name, value, attached = strings.Cut(text, "=")
+	default:
+		letter = true
+		name, value = text[:2], text[2:]
+		attached = value != ""
+	}
+	kind, ok := v.options[name]
+	if !ok && v.underRule && v.ruleCovers(text) {
+		if !attached {
+			doubtFirst(v.args)
+		}
+		return nil
+	}
+	if !ok || letter && strings.HasPrefix(value, "-") || letter && attached && kind != "" && v.marks["APART"] {
+		return fmt.Errorf("%s %s is not known to only read", v.name, text)
+	}
+	v.used = append(v.used, name)
+	switch kind {
+	case "=", "==", "@", "%":
+		x, values := arg{text: value, known: true}, 1
+		if kind == "==" {
+			values = 2
+		}
+		for i := range values {
+			if i > 0 || !attached {
+				x = v.next()
+				if err := a.separateValue(v, name, x); err != nil {
+					return err
+				}
+			}
+			if !x.known && v.takesFormat(name) { // see gitCanDoMore
+				return fmt.Errorf("the format of %s is not known before it runs", v.name)
+			}
+			if !x.quoted {
+				if err := a.open(v, x, false); err != nil {
+					return err
+				}
+			}
+		}
+		switch kind {
+		case "@":
+			return a.readValue(v, x)
+		case "%":
+			v.given = true
+			return v.check(x)
+		}
+		return nil
+	case "+":
+		return nil
+	case "?":
+		if !attached && len(v.args) > 0 && v.args[0].known && !strings.HasPrefix(v.args[0].text, "-") {
+			v.next()
+		}
+		return nil
+	case "!":
+		v.given = true
+	case ".":
+		v.here = true
+	case "&":
+		a.claimRoot()
+	case "*":
+		v.here = true
+		if err := a.read(arg{text: a.root.Name(), known: true}); err != nil {
+			return err
+		}
+		a.ask = "it can follow links that lead out of the working directory"
+	}
+	if letter && attached {
+		return a.option(v, "-"+value)
+	}
+	return nil
+}
+
+func (v *invocation) takesFormat(option string) bool {
+	isGit := strings.HasPrefix(v.name, "git ")
+	return option == "--format" || (isGit && (option == "--group" || option == "--sort"))
+}
+
+// separateValue follows the argument after an option that takes a value.
+func (a *analysis) separateValue(v *invocation, option string, x arg) error {
+	if !v.surelyTakes(option, x) {
+		return fmt.Errorf("%s may not take what follows %s as its value", v.name, option)
+	}
+	return a.coverOtherRoles(v, x, true)
+}
+
+// surelyTakes reports whether every version of a program takes an argument as the value of the
+// option before it.
+func (v *invocation) surelyTakes(option string, x arg) bool {
+	switch {
+	case v.name == "grep" && option == "--context":
+		return false // on BSD, it takes only a value that follows "="
+	case option == "-e", option == "--regexp", option == "--sort" && v.name != "rg":
+		return true // their values often begin with a dash
+	case v.marks["PROJECT"], v.name == "unzip":
+		// Git looks for its options in several passes, and ripgrep 13 and unzip can also take a
+		// value for one more option.
+		return !x.option && !strings.HasPrefix(x.text, "-")
+	}
+	return true
+}
+
+// doubtFirst marks the arguments after an option that only a rule covers. The table does not say
+// whether that option takes a value, which matters if the next argument looks like an option.
+func doubtFirst(args []arg) {
+	if len(args) > 0 && strings.HasPrefix(args[0].text, "-") {
+		args[0].mayBeValue = true
+	}
+}
+
+// coverOtherRoles allows for the case that a marked argument is a value. It can then be a path, as
+// can what the table takes for a later value, and "--" need not end the options. With noOption, the
+// table takes x for a value or an operand.
+func (a *analysis) coverOtherRoles(v *invocation, x arg, noOption bool) error {
+	v.doubtful = v.doubtful || x.mayBeValue
+	switch {
+	case !v.doubtful:
+		return nil
+	case noOption && strings.HasPrefix(x.text, "-"):
+		return fmt.Errorf("%s can take %s for an option", v.name, cite(x.text))
+	case noOption, x.mayBeValue:
+		return a.read(x)
+	}
+	return nil
+}
+
+// readValue claims the file in the value of an option.
+func (a *analysis) readValue(v *invocation, x arg) error {
+	switch v.name {
+	case "tar":
+		if !x.known || strings.Contains(x.text, ":") {
+			return fmt.Errorf("tar can open a connection for %q", x.text)
+		}
+	case "unzip": // it matches patterns itself, and tries a name with two endings
+		if strings.ContainsAny(x.text, "*?[") {
+			return fmt.Errorf("unzip can open other files than %q", x.text)
+		}
+		lower, upper := x, x
+		lower.text += ".zip"
+		upper.text += ".ZIP"
+		return cmp.Or(a.read(x), a.read(lower), a.read(upper))
+	}
+	return a.read(x)
+}
