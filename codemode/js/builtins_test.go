@@ -44,6 +44,9 @@ func TestConsole(t *testing.T) {
 		`console.log(new Map([[1, 2]]), [undefined])`:               `[[1,2]] [null]`,
 		"function f() {\n  console.log(new Error('e'))\n}\nf()":     "Error: e\n    at f (line 2:24)\n    at <anonymous> (line 4:2)",
 		`const log = console.log; log("detached")`:                  `detached`,
+
+		`console.log("a", {text: "x".repeat(120000)})`: "a [too large to log, with over 100000 characters or items: log only the parts that you need]",
+		`console.log({get text() { throw 1 }})`:        "[cannot be shown]",
 	} {
 		o, err := js.NewInProcess().Run(t.Context(), source, codemode.Bindings{}, codemode.Limits{})
 		require.NoError(t, err)

@@ -119,7 +119,9 @@ func (e *engine) eval(source, file string) (value, error) {
 func (e *engine) parses(source string) error {
 	text, free := e.bytes(source)
 	defer free()
-	f, err := e.result(lib.XJS_Eval(e.tls, e.ctx, text, libc.Tsize_t(len(source)), text, lib.MJS_EVAL_TYPE_GLOBAL|lib.MJS_EVAL_FLAG_COMPILE_ONLY))
+	name, freeName := e.bytes(file) // the error quotes it
+	defer freeName()
+	f, err := e.result(lib.XJS_Eval(e.tls, e.ctx, text, libc.Tsize_t(len(source)), name, lib.MJS_EVAL_TYPE_GLOBAL|lib.MJS_EVAL_FLAG_COMPILE_ONLY))
 	e.free(f)
 	return err
 }

@@ -44,6 +44,19 @@
     });
   }
 
+  // The engine skips only blanks around a date. It would take "2024-03-05\r" for an invalid one,
+  // and "\t2024-03-05" for a day in 2001.
+  const { construct } = Reflect, parseDate = Date.parse;
+  const TrimmingDate = new Proxy(Date, {
+    construct(target, args, newTarget) {
+      const isText = args.length === 1 && (typeof args[0] === "string" || isArray(args[0]));
+      return construct(target, isText ? [`${args[0]}`.trim()] : args, newTarget);
+    },
+  });
+  hide(Date, "parse", function parse(text) { return parseDate(`${text}`.trim()); });
+  hide(Date.prototype, "constructor", TrimmingDate);
+  hide(globalThis, "Date", TrimmingDate);
+
   const isByte = (value) => isInteger(value) && value >= 0 && value <= 255;
   const isBytes = (value) =>
     ArrayBuffer.isView(value) || (isArray(value) && value.length > 0 && value.every(isByte));
@@ -202,12 +215,16 @@
     },
   });
 
+  const maxLogged = 100000;
   const logged = (value) => {
     if (typeof value === "string") return value;
     if (isError(value)) return describe(value);
     try {
-      return show(value, 100000) ?? "undefined";
-    } catch {
+      return show(value, maxLogged) ?? "undefined";
+    } catch (e) {
+      if (e instanceof TooLarge) {
+        return `[too large to log, with over ${maxLogged} characters or items: log only the parts that you need]`;
+      }
       return "[cannot be shown]";
     }
   };
