@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat 021530c20cfef2198d3f0df016d1e021ee29c6fd $(MODULES)
+	.ci/compat b4b635b058c2a83cb74368f40caf726281178c71 $(MODULES)
