@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
+	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -135,21 +138,159 @@ func TestASubAgentThatFailsSaysWhatHasRun(t *testing.T) {
 	}
 }
 
-func backgroundTool(t *testing.T, pipeline *tool.Pipeline, report func(context.Context, []tool.Result, error)) *tool.Tool {
+// requests stands for the shop's type of that name.
+type requests struct {
+	sessionOf sync.Map
+	beforeAdd func()
+}
+
+func (r *requests) add(id string, cancel context.CancelCauseFunc) (remove func()) {
+	if r.beforeAdd != nil {
+		r.beforeAdd()
+	}
+	r.sessionOf.Store(&cancel, id)
+	return func() { r.sessionOf.Delete(&cancel) }
+}
+
+func (r *requests) cancel(id string) {
+	for cancel, session := range r.sessionOf.Range {
+		if session == id {
+			(*cancel.(*context.CancelCauseFunc))(harness.ErrStopped)
+		}
+	}
+}
+
+func backgroundTool(t *testing.T, pipeline *tool.Pipeline, requests *requests, report func(context.Context, []tool.Result, error)) *tool.Tool {
+	const id = "chat"
 	askAndWait := askingPipeline().Approve
 	return newTool(t, tool.Spec[errand, string]{
 		Name:       "delegate",
 		MakesCalls: true,
 		Run: func(ctx context.Context, in errand) (string, error) {
 			own := &tool.Pipeline{Policy: pipeline.Policy, Approve: askAndWait} // add your other fields, but no Session
-			background, cancel := context.WithTimeout(exec.Detach(ctx), time.Hour)
+			stoppable, stop := context.WithCancelCause(exec.Detach(ctx))
+			remove := requests.add(id, stop) // so that the stop button reaches it, as it does a request
+			if ctx.Err() != nil {            // a stop has come just before that
+				remove()
+				return "", context.Cause(ctx)
+			}
 			go func() {
+				defer remove()
+				background, cancel := context.WithTimeout(stoppable, time.Hour)
 				defer cancel()
 				results, err := own.Run(background, refundTools(), askModel(background, in.Text))
-				report(exec.Detach(ctx), results, err) // both ctx and background may have ended
+				report(stoppable, results, err) // unlike background, it does not end with the timeout
 			}()
 			return "started", nil
 		},
+	})
+}
+
+// reportSubAgent returns what the model tells the user. After a stop, it only stores the report.
+func reportSubAgent(stoppable context.Context, path string, config harness.Config, report string) (answer string, err error) {
+	err = session.Lead(context.WithoutCancel(stoppable), path, func(ctx context.Context, log *session.Log) error {
+		agent, err := harness.New(ctx, log, config)
+		if err != nil {
+			return err
+		}
+		if stoppable.Err() != nil {
+			return agent.Note("The user has stopped the sub-agent. Do not resume its task unasked. " + report)
+		}
+		if err := agent.Note(report); err != nil {
+			return err
+		}
+		// A stop that comes from now on must end this turn.
+		ctx, cancel := context.WithCancelCause(ctx)
+		defer cancel(nil)
+		unlink := context.AfterFunc(stoppable, func() { cancel(context.Cause(stoppable)) })
+		defer unlink()
+		answer, err = agent.Continue(ctx)
+		if errors.Is(err, tool.ErrPending) {
+			return nil
+		}
+		return err
+	})
+	return answer, err
+}
+
+func TestAStoppedSubAgentBeginsNoTurn(t *testing.T) {
+	const report, stopped = "Report: ", "The user has stopped the sub-agent"
+	for name, tt := range map[string]struct {
+		approveAfter time.Duration
+		stopAfter    time.Duration
+		keepLog      time.Duration // how long the first request keeps the log after its turn
+		turns        int           // before the user writes again
+		err          error
+		reads        []string
+	}{
+		"it finishes":                 {time.Second, 2 * time.Hour, 0, 2, nil, []string{report + "refunded 1"}},
+		"it times out":                {3 * time.Hour, 2 * time.Hour, 0, 2, nil, []string{report + "refund was not run"}},
+		"a stop while it works":       {time.Minute, time.Second, 0, 1, nil, []string{stopped, report + "refund was not run"}},
+		"a stop before the report":    {2 * time.Second, 10 * time.Second, time.Minute, 1, nil, []string{stopped, report + "refunded 1"}},
+		"a stop of the report's turn": {time.Second, 10 * time.Second, 0, 2, harness.ErrStopped, []string{report + "refunded 1", "has stopped the task"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				path, running := filepath.Join(t.TempDir(), "chat.jsonl"), new(requests)
+				var read string // by the model, in its last request
+				manager := modelThatCalls("Manager", "delegate", `{"Order":"1","Text":"Refund order 1."}`)
+				model := func(ctx context.Context, r harness.Request) (session.Message, error) {
+					if len(r.Messages) <= 3 {
+						return manager(ctx, r)
+					}
+					read = ""
+					for _, m := range r.Messages {
+						read += m.Text() + "\n"
+					}
+					return session.Message{Content: tool.Text("Noted.").Content}, sleep(ctx, time.Minute)
+				}
+				config := harness.Config{Model: model, Pipeline: &tool.Pipeline{Policy: askingPipeline().Policy}}
+				reported := make(chan error, 1)
+				config.Tools = newSet(t, backgroundTool(t, config.Pipeline, running, func(ctx context.Context, results []tool.Result, _ error) {
+					_, err := reportSubAgent(ctx, path, config, report+summarize(results))
+					reported <- err
+				}))
+				approve := func(ctx context.Context, _ tool.Question) (tool.Answer, error) {
+					return tool.Answer{Allow: true}, sleep(ctx, tt.approveAfter)
+				}
+				ask := func(text string, keepLog time.Duration) (turns int) {
+					require.NoError(t, session.Lead(user{ask: approve}.context(), path, func(ctx context.Context, log *session.Log) error {
+						log.View(func(v *session.View) { turns = len(v.Turns) })
+						agent, err := harness.New(ctx, log, config)
+						require.NoError(t, err)
+						_, err = agent.Ask(ctx, text)
+						time.Sleep(keepLog)
+						return err
+					}))
+					return turns
+				}
+
+				button := time.AfterFunc(tt.stopAfter, func() { running.cancel("chat") })
+				defer button.Stop()
+				ask("Go.", tt.keepLog)
+				assert.ErrorIs(t, <-reported, tt.err)
+				assert.Equal(t, tt.turns, ask("What has happened?", 0))
+				for _, want := range tt.reads {
+					assert.Equal(t, 1, strings.Count(read, want), "%q in %s", want, read)
+				}
+				assert.Equal(t, tt.turns == 1, strings.Contains(read, stopped))
+			})
+		})
+	}
+}
+
+func TestASubAgentDoesNotStartIfAStopHasJustMissedIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, stop := context.WithCancelCause(t.Context())
+		running := &requests{beforeAdd: func() {
+			stop(harness.ErrStopped)
+			synctest.Wait()
+		}}
+		report := func(context.Context, []tool.Result, error) { t.Error("it has started") }
+		tools := newSet(t, backgroundTool(t, new(tool.Pipeline), running, report))
+		_, err := tool.Run(ctx, tools, []tool.Call{{Name: "delegate", Arguments: `{"Order":"1","Text":"Refund."}`}})
+		assert.ErrorIs(t, err, harness.ErrStopped)
+		synctest.Wait()
 	})
 }
 
@@ -163,7 +304,7 @@ func TestSubAgentsInTheBackgroundAskTheirOwnUsersEvenAfterAStop(t *testing.T) {
 		}
 		config := harness.Config{
 			Model:    modelThatCalls("Manager", "delegate", `{"Order":"1","Text":"Refund order 1."}`),
-			Tools:    newSet(t, backgroundTool(t, pipeline, report)),
+			Tools:    newSet(t, backgroundTool(t, pipeline, new(requests), report)),
 			Pipeline: pipeline,
 			Domain:   exec.NewDomain(),
 		}
