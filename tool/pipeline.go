@@ -23,6 +23,9 @@ import (
 // Review, Observe and [Budget.Spill] get a context that is never cancelled, because every result
 // must be checked and recorded even after a cancel. The deadline of a request therefore does not
 // stop them. If they can block, give them timeouts of their own.
+//
+// If a nested call is still running when a grace period ends, Review and Observe can be called for
+// it after Run, or the Ask of an agent, has returned. So do not close what they write to at that point.
 type Pipeline struct {
 	// Policy decides whether a call may run. It can be asked several times about one call: right
 	// before the call starts, and again if the call has had to wait since then. With [AskFirst], it

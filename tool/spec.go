@@ -52,6 +52,8 @@ import (
 // OpenAI's strict mode makes every field required, so the model must invent a value for an optional
 // pointer. The Responses API uses that mode by default. Send "strict": false, or drop omitempty.
 //
+// Where In has a value of type any, as in a map[string]any, a number arrives as a [json.Number].
+//
 // If In is [json.RawMessage], the tool gets the arguments unchanged, and must set Parameters.
 //
 // Out is the type of the result. The model gets a string as text, and any other value as JSON. If
@@ -119,6 +121,9 @@ type Spec[In, Out any] struct {
 	// Run does the work of a call, and is also called its body. It must return soon after ctx is
 	// done. If it returns an error, that error becomes the result of the call. Other calls still
 	// run, unless [Pipeline.SkipDependents] is set.
+	//
+	// Run must not change its arguments, including their slices and maps. If middleware repeats the
+	// call, the next attempt gets the same ones.
 	Run func(ctx context.Context, in In) (Out, error)
 
 	// Render returns what the model reads instead of the JSON of out. A program that the model has

@@ -35,13 +35,30 @@
 // overwrites a built-in function harms only itself. A program ends when its function returns. It fails if nothing can
 // wake it any more.
 //
+// # Differences from Node
+//
+// Two faults of QuickJS affect a callback that is made in a loop and runs later, such as that of a
+// timer or a promise:
+//
+//   - If continue ends a round of for (let i = …), the callbacks of that round see a later i. A loop
+//     with for…of does not have this fault.
+//   - If an exception leaves a block within a loop, the callbacks from that block see the constants
+//     of a later round. Variables that are declared outside the try are not affected.
+//
+// The engine also differs in these ways:
+//
+//   - After break or return in for await, the program does not wait for the generator's finally.
+//   - BigInt.asUintN(64, x) can be negative.
+//   - The stack of an error does not include its message.
+//   - A recursion throws at a depth of about 1,200, or about 240 if it passes through forEach.
+//
 // # Time zones and locales
 //
 // A program's local time is UTC with [New], and that of the host with [NewInProcess]. The methods
 // toLocaleString, toLocaleDateString and toLocaleTimeString of a Date have one fixed American format.
 // They throw if their options name a time zone other than UTC, and the first two also throw for a locale
 // other than en-US. Their other options are ignored, as are the locales and options of numbers and of
-// localeCompare.
+// localeCompare. Date.parse and new Date ignore white space and a byte order mark around a date.
 //
 // # Values
 //
@@ -54,4 +71,7 @@
 // message, a function as "[function name]", a cycle as "[circular]". An iterator, such as map.keys(), is only named, with
 // advice on how to get its items, because showing them would use it up. An ArrayBuffer or a DataView is also named with
 // such advice. An invalid Date reads "Invalid Date", or null if it comes from a getter.
+//
+// The console describes values in the same way. In place of an object with more than about 100,000
+// characters or items, it logs the advice to choose a part.
 package js

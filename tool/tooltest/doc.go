@@ -107,6 +107,20 @@
 // whose look-up it changes, and one that uses the new record. exec.CheckClaims cannot find such a
 // mistake, because each call has the right claims when it runs.
 //
+// Nor does step 4 watch a call that its look-up has made exclusive, or look for a redirect that
+// only makes a call exclusive.
+//
+// Check is also likely to miss a unique value that passes from one record to another, such as an
+// email address that one call gives up and the next one takes. Let every change of such a value
+// claim its whole table.
+//
+// Check runs your tools with package tool, one message at a time, and does not see how your host
+// runs them. So it does not find these mistakes:
+//
+//   - a result that shares memory with the store, because package tool encodes it at once;
+//   - claims that are computed only once, for exec.Run, although an earlier call can change them;
+//   - calls on the same data that have different tenants, or do not share a domain.
+//
 // The test's log, which go test -v shows, points out some gaps in the search. But the following can
 // be missed without any hint in the log:
 //
@@ -116,8 +130,8 @@
 //   - the order of a listing, if the tool returns it unsorted but the digest sorts it.
 //
 // Some calls give the same results in either order, and go wrong only if they overlap at the wrong
-// instant. If that instant is only a few instructions long, finding it takes luck. So also run the
-// test with -race.
+// instant. If that instant is short, finding it takes luck: some runs miss even a store that keeps
+// all records in one file. So run the test several times, and also with -race.
 //
 // A tool that claims too much passes the test, because that costs only time. To look for such
 // tools, see [World.HintWideClaims].

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"slices"
 
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
@@ -32,7 +33,7 @@ func main() {
 				return nil, fmt.Errorf("there is no list %q", in.List)
 			}
 			*list = append(*list, in.Text) // needs no lock
-			return *list, nil
+			return slices.Clone(*list), nil
 		},
 	})
 	check(err)
