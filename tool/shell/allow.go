@@ -34,9 +34,10 @@ import (
 // Such writes, and git's reads, are covered only for paths in the root. Other reads are covered
 // anywhere, so "cat" allows reading every file.
 //
-// All paths are checked before the command starts. So an allowed program that changes files, links
-// or directories, such as mv, rm or git checkout, can lead the rest of its command out of the root.
-// A rule for "git config" lets git's reads run any program, because its settings can name one.
+// Paths are checked once, before the command starts, so the check does not see what an allowed
+// program does to files and links. With a rule for mv, "mv link a; cat a" can read outside the
+// root, and rm and git checkout can have such effects too. With a rule for "git config", a model can
+// name a program in git's settings, which git's reads then run.
 //
 // No rule applies to a command that sets or uses a variable other than $?, has a substitution,
 // or redirects to or from a file other than /dev/null. A rule whose program is a relative path,
@@ -112,6 +113,9 @@ func (a *analysis) isAllowed(name string, args []arg) bool {
 // and their suffix cannot complete a name such as .git.
 var inPlace = regexp.MustCompile(`^(-[nErsuz]*i|--in-place=?)([._~][\w.~]*)?$`)
 
+// takesSuffix matches the option after which BSD's sed takes the next argument as that suffix.
+var takesSuffix = regexp.MustCompile(`^-[nErsuz]*i$`)
+
 // checkAllowed returns an error if a rule matches a reading program, but the arguments behind the
 // rule's words can make it do more. For that, it follows the program without the rule's options.
 func (a *analysis) checkAllowed(name string, args []arg) error {
@@ -127,7 +131,8 @@ func (a *analysis) checkAllowed(name string, args []arg) error {
 	rest, canWrite := withoutUnlocked(p, args, start, named)
 	reader := &analysis{root: a.root, scope: a.scope, call: plan.Free(), steps: a.steps, underRule: true}
 	err := reader.external(name, rest)
-	if name == "sed" && canWrite { // after -i '', GNU's sed takes the script for one more file
+	isEmpty := func(x arg) bool { return x.text == "" }
+	if name == "sed" && slices.ContainsFunc(args, isEmpty) { // GNU's sed takes the script after -i '' for a file
 		err = cmp.Or(err, reader.readExisting(args))
 	}
 	a.steps = reader.steps
@@ -193,12 +198,13 @@ func withoutUnlocked(p program, args []arg, start, named int) (rest []arg, found
 	rest = slices.Clone(args[:start])
 	for i := start; i < len(args); i++ {
 		x := args[i]
+		optionsEnded := slices.ContainsFunc(rest, func(x arg) bool { return x.text == "--" })
 		switch {
-		case p.name == "sed" && inPlace.MatchString(x.text):
+		case p.name == "sed" && inPlace.MatchString(x.text) && !optionsEnded:
 			x.text = "-n" // it keeps its place, because it can also be a value or an operand
 			rest = append(rest, x)
 			found = true
-		case p.name == "sed" && x.text == "" && i > 0 && args[i-1].text == "-i": // BSD's "no backup"
+		case p.name == "sed" && x.text == "" && i > 0 && takesSuffix.MatchString(args[i-1].text): // "no backup"
 		case i >= named || !p.lacks(x.text):
 			rest = append(rest, x)
 		default:
@@ -217,7 +223,7 @@ func (a *analysis) readExisting(args []arg) error {
 	for _, x := range args {
 		name, err := systemPath(x.text)
 		if err != nil {
-			continue
+			return err
 		}
 		if !filepath.IsAbs(name) {
 			name = a.dir + "/" + name // not cleaned, because a name before ".." can be a link

@@ -42,6 +42,8 @@ type analysis struct {
 	assigned bool // the command has set a variable
 	writes   bool // it has a program that only a rule allows
 
+	matchesVary bool // one of its patterns can match other names in another locale
+
 	usesGitData bool // one of its paths is in a .git
 	underRule   bool // a rule names the program, and so allows what that shows without being given a path
 }
@@ -58,11 +60,16 @@ const (
 	maxLength = 4 << 10 // bytes of a command; those that only read are shorter
 	maxBraces = 50      // in a word, because the parser takes long for many
 	maxSteps  = 10000   // commands and arguments, counting each run of a loop, and directories that are listed for patterns
+
+	bytesPerStep = 256 // of the words that are expanded
 )
 
 func analyze(root *keys.Root, command string, opts []Option) (*analysis, error) {
 	a := &analysis{root: root, command: command, options: newOptions(opts), call: plan.Free()}
 	err := a.parse()
+	if a.alone != nil && a.matchesVary {
+		a.ask = "what it does depends on the letter case that a range such as [a-z] matches"
+	}
 	if a.writes { // the command itself can create the names that its patterns match
 		err = cmp.Or(err, a.alone)
 	}
@@ -113,6 +120,9 @@ func (a *analysis) stmt(s *syntax.Stmt) error {
 	if s.Background || s.Coprocess || s.Disown {
 		return errors.New("it runs a command in the background")
 	}
+	if usesOwnAssignment(s) {
+		return a.notFollowed(s)
+	}
 	for _, r := range s.Redirs {
 		if err := a.redirect(r); err != nil {
 			return err
@@ -155,13 +165,17 @@ func (a *analysis) body(cmd syntax.Command) error {
 		if c.Stmt == nil {
 			return nil
 		}
-		return a.stmt(c.Stmt)
+		// Bash 3.2 runs the program time in some other places too, and that changes no scope.
+		return a.maybe(func() error { return a.stmt(c.Stmt) })
 	case *syntax.IfClause:
 		return a.branch(c)
 	case *syntax.ForClause:
 		return a.loop(c)
 	case *syntax.WhileClause:
-		return a.repeat(func() error { return cmp.Or(a.stmts(c.Cond), a.stmts(c.Do)) })
+		if err := a.repeat(func() error { return cmp.Or(a.stmts(c.Cond), a.stmts(c.Do)) }); err != nil {
+			return err
+		}
+		return a.stmts(c.Cond) // the loop ends after its condition
 	}
 	return a.notFollowed(cmd)
 }

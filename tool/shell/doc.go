@@ -84,7 +84,7 @@
 // and what is a command. So a command is analyzed only if all of its text has one of the plain
 // forms that forms.go lists:
 //
-//   - words, quotes, escaped characters, and $'…' with \n, \r, \t or \x80 to \xff
+//   - words, quotes, escaped characters, and $'…' with \n, \r, \t, \e or \x80 to \xff
 //   - operators, redirections, blocks, subshells, $(…) and <(…)
 //   - $f, ${f}, ${#f} and ${f[0]}, and ${f:-a}, ${f%.go} or ${f/a/b} with only plain text inside
 //   - braces such as {}, {a,b} and {1..9}, without quotes, variables or further braces in them
@@ -96,12 +96,15 @@
 //
 // Within trusted text, the analysis predicts only those arguments that all versions of bash agree
 // on. It knows the whole value of a variable, but not a part such as ${f%.go}, so it asks about a
-// command that takes a path from one. It knows ~ and ~/a, but no other use of a tilde. It matches
+// command that takes a path from one. It knows ~ and ~/a, but not ~user, ~+ or a=~/b. It matches
 // patterns with *, ? and sets such as [a-z_]. These patterns are not followed:
 //
 //	.*             before bash 5.2, it also matches ".."; .[!.]* is followed
-//	[[:alpha:]]    a set with a class or with quotes
-//	a?, [ab]       in a directory with a name that is not ASCII, whose length depends on the locale
+//	a[[:alpha:]]   a set with a class or with quotes, if any name begins with that "a"
+//	a?, a[bc]      if such a name is not ASCII, because its length depends on the locale
+//
+// On macOS, a list in braces is not followed within <(…), or within the inner quotes of
+// "$(grep "a{2,3}")", because bash 3.2 expands it too early.
 //
 // # Git
 //
@@ -178,10 +181,10 @@
 //     diffs, text conversion, filters and the hook post-index-change. In a partial clone, git also
 //     fetches the objects that it lacks.
 //   - Other processes do not change links while a command runs.
-//   - The locale's encoding is ASCII or UTF-8, and its order of names does not matter. In most
-//     locales, bash sorts the matches of a pattern differently from the analysis, and before bash
-//     5.0, [a-z] also matches capitals. The claims still hold, but [Policy] can miss a link among
-//     those matches.
+//   - Bash has version 4.4 or later, or is the one of macOS. The locale's encoding is ASCII or UTF-8.
+//   - Files are not named so as to exploit the locale. The analysis sorts the matches of a pattern
+//     by their bytes, and bash by the locale, so "sed *" can get another name as its script. Before
+//     bash 5.0, "cat [a-z]" can also follow a link whose name is a capital, which is then not checked.
 //
 // A search through a directory can follow links that lead out of the root, if its options say so.
 // [Policy] asks for approval of such a search.

@@ -1,6 +1,8 @@
 package shell
 
 import (
+	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -50,7 +52,7 @@ func (a *analysis) arguments(w *syntax.Word) (args []arg, err error) {
 	}
 	syntax.SplitBraces(withHome)
 	for alternative, err := range expand.BracesSeq(nil, withHome) {
-		if err != nil {
+		if err := cmp.Or(err, a.count(1)); err != nil {
 			return nil, err
 		}
 		pieces, err := a.pieces(alternative)
@@ -58,7 +60,7 @@ func (a *analysis) arguments(w *syntax.Word) (args []arg, err error) {
 			return nil, err
 		}
 		if !splitsPlainly(pieces) {
-			return nil, a.notFollowed(w)
+			return nil, fmt.Errorf("versions of bash differ in how they split %s", cite(a.source(w)))
 		}
 		for _, f := range split(pieces) {
 			matches, err := a.match(f)
@@ -71,8 +73,9 @@ func (a *analysis) arguments(w *syntax.Word) (args []arg, err error) {
 	return args, nil
 }
 
-// innerTilde matches a tilde that bash can replace although it does not begin its word.
-var innerTilde = regexp.MustCompile(`[=:}]~`)
+// innerTilde matches a tilde that bash can replace although it does not begin its word, as in
+// a=~, a:~ and {,a}~.
+var innerTilde = regexp.MustCompile(`([=:]|,[^{]*\})~`)
 
 // expandTilde returns a copy of a word, with the home directory in place of a leading "~" or "~/".
 // It follows no other tilde that bash can replace, such as that in ~+ or a=~/b.
@@ -125,7 +128,11 @@ func (a *analysis) pieces(w *syntax.Word) (pieces []piece, err error) {
 			pieces = append(pieces, piece{text, quotedText})
 		}
 	}
-	return pieces, nil
+	size := 0
+	for _, p := range pieces {
+		size += len(p.text)
+	}
+	return pieces, a.count(size / bytesPerStep)
 }
 
 // withoutEscapes divides text in which a backslash quotes the next character.

@@ -3,6 +3,7 @@ package shell
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -42,10 +43,13 @@ func TestArgumentsThatAreNotPlainAreAskedAbout(t *testing.T) {
 		`x='.\.'; cat $x/secret`,
 		"x=é-oM; sort ${x#??} a",
 		"cd in; cat $PWD/a", "cd /$PWD; cat $PWD/a",
-		`echo "$(sort "{-oM,a}")"`, `echo "$(cat "d/ou{s..u}")"`,
+		"x=/dev/null; x=a >$x", "x=a_-oM; IFS=_ LANG=$(sort $x) true", "x=out_; IFS=_ cat <$x",
+		"x=echo; until x=touch; do x=echo; done; $x M", "while cd d; false; do cd ..; done; cat z.zip",
+		"x=-oM; if time x=a; then :; fi; sort $x a",
+		"x='.?'; echo ${x%a}/*", "x=a; echo ${x:+*}", "x='d/*'; echo ${x%a}",
 		// Patterns.
 		"cat '[id]'/*", "cat d/ou['!'t]", "cat d/ou[tz-a]", "cat u/??", "cat u/[a]*", "cat .[.]/secret",
-		"grep -r x .*", "echo .?", "echo *//a", "echo d/*/", "if true; then cd d; fi; echo *",
+		"grep -r x .*", "echo .?", "echo missing/.*", "echo .['.']", "echo *//a", "echo d/*/", "if true; then cd d; fi; echo *",
 		// Redirections.
 		"x=-oM; { x=a; } <missing; sort $x a",
 		"x=-oM; { x=a; } >&7; sort $x a",
@@ -53,6 +57,7 @@ func TestArgumentsThatAreNotPlainAreAskedAbout(t *testing.T) {
 		"find . -name 2>&-'' -fprint M",
 		"uniq a 9999999999>/dev/null", "ls >&9999999999",
 		": | time x=d/program",
+		"diff -N /dev/stdin u/none <d",
 	} {
 		assert.True(t, asks(t, root, command), command)
 	}
@@ -62,12 +67,74 @@ func TestPlainArgumentsNeedNoApproval(t *testing.T) {
 	root := newRootWithLinks(t)
 	t.Setenv("HOME", root.Name())
 	for _, command := range []string{
-		"echo * *.* ?* .[!.]* .??* .a* [a-z]* [post-id] d/e/*/ d//e/* u/* [", "jq .[] a", "ls ~/d/e ~/'a' HEAD~1",
+		"echo * *.* ?* .[!.]* .??* .a* [a-z]* [post-id] d/e/*/ d//e/* u/* [", "jq .[] a; jq .[-1] a", "ls ~/d/e ~/'a' HEAD~1 stash@{0}~1",
 		`for d in d/e/; do ls $d/*; done`, "x='a  d/e/*'; cat $x", "cd d 2>/dev/null && cat e/a",
-		"cd d 2>&1 && cat e/a 2>&-", "time cat a | wc", "x=$(cat {a,.a})",
-		`x=a; echo "$(grep -E "a{2,4}${x},${x}" a | awk '{print $1,$2}')"`,
+		"cd d 2>&1 && cat e/a 2>&-", "time cat a | wc",
+		`f=a; IFS= read -r l <"$f"; x=$(cat $f) 2>/dev/null`, "while read l; do :; done <a; cat a",
+		"for f in d/e/*; do echo ${f##*/}; done", "echo test[a-b-c] u/a? u/x[[:digit:]]",
 	} {
 		assert.False(t, asks(t, root, command), command)
+	}
+}
+
+func setMayHaveBash3(t *testing.T, may bool) {
+	before := mayHaveBash3
+	t.Cleanup(func() { mayHaveBash3 = before })
+	mayHaveBash3 = may
+}
+
+func TestBracesThatBash3MisreadsRunAloneOnMacOS(t *testing.T) {
+	root := newRoot(t)
+	for _, isMacOS := range []bool{false, true} {
+		setMayHaveBash3(t, isMacOS)
+		for command, isMisread := range map[string]bool{
+			`echo "$(sort "{1,}-oM" a)"`: true,
+			`echo "$(cat "{a..c}")"`:     true,
+			"cat <(sort {-k,-oM} a)":     true,
+			"x=$(cat {a,b})":             false,
+
+			`x=a; echo "$(grep "${x},${x}" a | awk '{print $1,$2}')"`: false,
+		} {
+			class, _ := Classify(root, command)
+			assert.Equal(t, isMacOS && isMisread, class.Exclusive(), command)
+		}
+	}
+}
+
+func TestThePathsOfAProcessAreNotThoseOfTheHost(t *testing.T) {
+	ostest.NeedUnix(t, "/proc and /dev/fd")
+	root := newRoot(t)
+	t.Chdir(root.Name())
+	edit, err := root.Writes("src/main.go")
+	require.NoError(t, err)
+	for _, command := range []string{"cd src && cat /proc/self/cwd/main.go", "cat /dev/fd/9/main.go 9<a"} {
+		class, _ := Classify(root, command)
+		assert.True(t, plan.Conflict(class, edit), command)
+		assert.True(t, asks(t, root, command), command)
+	}
+}
+
+// On macOS, [a-z] also matches B, which uniq would overwrite.
+func TestARangeIsAskedAboutOnlyWhereLetterCaseCanMakeAWrite(t *testing.T) {
+	root := newRoot(t)
+	assert.False(t, asks(t, root, "uniq [a-z]"))
+	require.NoError(t, root.WriteFile("B", nil, 0o644))
+	assert.True(t, asks(t, root, "uniq [a-z]"))
+	assert.False(t, asks(t, root, "ls [a-k]*"))
+	assert.False(t, asks(t, root, "uniq [ab]"))
+}
+
+func TestTheWorkForAWordIsBounded(t *testing.T) {
+	root := newRoot(t)
+	for command, want := range map[string]string{
+		"for i in 1 2; do : " + strings.Repeat("{,}", 13) + "; done": "it does too much",
+		"for i in {1..1000}; do : */*/*/*/*/* */x */y; done":         "it does too much",
+		"x=a; for i in {1..60}; do x=$x$x; done; $x":                 "not known",
+		"x=a; for i in {1..12}; do x=$x$x; done; : ${x}{1..999}":     "it does too much",
+		": " + strings.Repeat("{a}", maxBraces+1):                    "is not followed",
+	} {
+		_, err := Classify(root, command)
+		assert.ErrorContains(t, err, want, command)
 	}
 }
 

@@ -44,7 +44,7 @@ var forms = []form{
 	{"comment", ` # it's a note`, topLevel, `[ \t\n;]#([^\n]*[^\\\n])?`, `\n`},
 	// Before version 5.2, bash looks for the end of a substitution without really parsing it.
 	{"comment of words", ` # a note`, substitution, `[ \t\n;]#[\pL\w \t.,:/*?!=+-]*`, `\n`},
-	{"continued line", " \\\n", anywhere, `[ \t]\\\n`, `[\s\S]`}, // not by the "\n" of checkForms
+	{"continued line", " \\\n", anywhere, `[ \t]\\\n`, `[\s\S]`}, // not at the end of the command
 	{"start of a block", `{`, unquoted, `\{`, `[ \t\n]`},
 	{"end of a block", ` }`, unquoted, `[ \t\n;]\}`, `[ \t\n;&|<>)]`},
 	{"white space", ` `, anywhere, `[ \t\n]`, ``},
@@ -52,10 +52,10 @@ var forms = []form{
 	{"word", `src/*.go`, unquoted, `[^ \t\n;&|<>(){}\\'"$` + backquote + `#]` +
 		`[^ \t\n;&|<>(){}\\'"$` + backquote + `]*`, ``},
 	{"escaped character", `\;`, anywhere, `\\[^ \t\n]`, ``},
-	{"escaped space", `\ `, anywhere, `\\[ \t]`, `[^{]`}, // bash would not count that brace
+	{"escaped space", `\ `, anywhere, `\\[ \t]`, `[^{]`}, // bash ignores the "{" of "\ {}"
 
 	{"single quotes", `'a $b'`, unquoted, `'[^']*'`, ``},
-	{"quotes with escapes", `$'a\t\xef'`, unquoted, `\$'([^\\']|\\[nrt]|\\x[89a-fA-F][[:xdigit:]])*'`, ``},
+	{"quotes with escapes", `$'a\t\xef'`, unquoted, `\$'([^\\']|\\([nrte]|033|x1[bB]|x[89a-fA-F][[:xdigit:]]))*'`, ``},
 	{"double quote", `"`, anywhere, `"`, ``},
 	{"text in double quotes", `it's(1)`, doubleQuotes, `[^ \t\n\\"$` + backquote + `]+`, ``},
 
@@ -63,11 +63,11 @@ var forms = []form{
 	{"variable in braces", `${f}`, anywhere, `\$\{#?` + variableName + `(\[[0-9@]\])?\}`, ``},
 	{"variable with a default", `${f:-a.txt}`, anywhere, `\$\{` + variableName + `:?[-+][\w ./:,=*?-]*\}`, ``},
 	{"part of a variable", `${f%.go}`, anywhere, `\$\{` + variableName + `(##?|%%?|/)[\w ./:,=*?-]*\}`, ``},
-	{"dollar sign, or process ID", `$`, anywhere, `\$\$?`, `[ \t\n;|)\\/.,:]`},
-	{"the same at the end of quotes", `$`, doubleQuotes, `\$\$?`, `"`},
+	{"lone $ or $$", `$`, anywhere, `\$\$?`, `[ \t\n;|)\]\\/.,:]`},
+	{"lone $ or $$ in double quotes", `$`, doubleQuotes, `\$\$?`, `["'+=^%<>&]`},
 
 	{"simple braces", `{a,b.go}`, unquoted, `\{(\.?[\pL\w/,*?@:=+-])*\.?\}`, ``},
-	{"range", `{1..10}`, unquoted, `\{(` + rangeEnd + `\.\.` + rangeEnd + `|[a-z]\.\.[a-z])\}`, ``},
+	{"range", `{1..10}`, unquoted, `\{(` + rangeEnd + `\.\.` + rangeEnd + `|[a-z]\.\.[a-z]|[A-Z]\.\.[A-Z])\}`, ``},
 
 	// Two opening parentheses would begin arithmetic, and two "<" a here-document.
 	{"start of a substitution", `$(`, anywhere, `\$\(`, `[^(]`},
@@ -99,7 +99,7 @@ func checkForms(command string) error {
 		here := open[len(open)-1]
 		text := nextForm(rest, here)
 		if text == "" {
-			return untrusted(rest)
+			return untrusted(command, rest)
 		}
 		open = placesAfter(text, open)
 		rest = rest[len(text):]
@@ -147,11 +147,12 @@ func placesAfter(text string, open []place) []place {
 	return open
 }
 
-// untrusted tells a person about a text that begins with no trusted form.
-func untrusted(text string) error {
+// untrusted tells a person about the rest of a command, which begins with no trusted form.
+func untrusted(command, rest string) error {
 	begins := func(starts ...string) bool {
-		return slices.ContainsFunc(starts, func(s string) bool { return strings.HasPrefix(text, s) })
+		return slices.ContainsFunc(starts, func(s string) bool { return strings.HasPrefix(rest, s) })
 	}
+	part, _, _ := strings.Cut(rest, "\n")
 	kind := "unusual text"
 	switch {
 	case begins("<<"):
@@ -162,9 +163,10 @@ func untrusted(text string) error {
 		kind = "arithmetic"
 	case begins("\\\n"):
 		kind = "a backslash that ends a word or the command"
+		before := strings.TrimSuffix(command+"\n", rest) // nothing follows it that could show where it is
+		part = before[strings.LastIndexAny(before, " \n")+1:] + part
 	case begins("$", "#", "{", "}", `\`):
-		kind = "an unusual use of " + text[:1]
+		kind = "an unusual use of " + rest[:1]
 	}
-	line, _, _ := strings.Cut(text, "\n")
-	return fmt.Errorf("it has %s, which is not analyzed: %s", kind, cite(line))
+	return fmt.Errorf("it has %s, which is not analyzed: %s", kind, cite(part))
 }

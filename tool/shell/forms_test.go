@@ -74,10 +74,10 @@ func TestOrdinaryTextIsTrusted(t *testing.T) {
 		"x=$(\n  # count the lines\n  wc -l a\n)",
 		"grep -rn 1 \\\n  --include='*.go' \\\n  src | \\\n wc -l",
 		"echo \"one \\\n two\"; awk '{ print $1,\\\n $2 }' a",
-		`grep -c "e$" {a,a}; grep -e "a$\|b$" -e 1$ -e $'\t' -e $'^\xef\xbb\xbf' a`,
+		`grep -c "e$" {a,a}; grep -e "a$\|b$" -e "[$]" -e "'a$'" -e $'\033\x1b\e' -e 1$ -e $'\t' -e $'^\xef\xbb\xbf' a`,
 		`for f in src/*.go; do echo "${f%.go} ${f##*/} ${f/a/b} ${x:-no name}" ${#f}; done`,
 		`echo "lines: $(wc -l <a) of \"$(echo "(a)")\""`,
-		`{ ls; cat a; } | wc -l; cat b\ c a{,} {1..3} {a..c} <<<a`,
+		`{ ls; cat a; } | wc -l; cat b\ c a{,} {1..3} {a..c} {A..C} <<<a`,
 		`git log @{u}..HEAD@{2.days.ago}; find src -type f -exec wc -l {} \;`,
 		`echo $$ a#b "<(" "((" "a)" # it's the end`,
 	} {
@@ -102,7 +102,7 @@ func TestTheReasonNamesAndQuotesTheText(t *testing.T) {
 		"echo $(ls # it's\n)":        `it has an unusual use of #, which is not analyzed: "# it's"`,
 		"cat <(\n(ls # it's\n) )":    `it has an unusual use of #`,
 		"echo \"$( (ls) # it's\n)\"": `it has an unusual use of #`,
-		"ls\\\n -l":                  `it has a backslash that ends a word or the command`,
+		"cat a b\\\n c":              `it has a backslash that ends a word or the command, which is not analyzed: "b\\"`,
 		`ls \`:                       `it has a backslash that ends a word or the command`,
 		"ls\r\n":                     `it has the control character '\r', which is not analyzed`,
 	} {

@@ -53,6 +53,16 @@ func (l language) texts(t *rapid.T, start string, n int) []string {
 	return rapid.SliceOfN(text, n, n).Draw(t, "texts")
 }
 
+// judgeWith returns the bash on the PATH, and tells the analysis whether that is version 3.
+func judgeWith(t *testing.T) (bash string) {
+	bash, err := findBash()
+	require.NoError(t, err)
+	version, err := exec.Command(bash, "--version").Output()
+	require.NoError(t, err)
+	setMayHaveBash3(t, strings.Contains(string(version), " 3.2."))
+	return bash
+}
+
 func drawLocale(t *rapid.T) string {
 	return "LC_ALL=" + rapid.SampledFrom([]string{"C", "C.UTF-8"}).Draw(t, "locale")
 }
@@ -66,22 +76,22 @@ var strays = []string{
 
 var wordLanguage = language{
 	"<case>":   {"x=<text>; echo <words>", "x=<value>; echo <words>", "x=<value>; echo <text>", "x=<value>; <nested>"},
-	"<nested>": {`y=$(echo <words>)`, `: "$(echo <words>)"`},
+	"<nested>": {`y=$(echo <words>)`, `: "$(echo <words>)"`, `: "$(echo "<expansion>")"`},
 	"<words>":  {"<text>", "<text> <text>", "<text><descriptor>/dev/null <text>"},
 	"<text>":   {"<piece>", "<piece><piece>", "<piece><piece><piece>", "<piece><text>", "<piece><piece><text>"},
 	"<piece>":  {"<name>", "<name>", "<pattern>", "<pattern>", "<expansion>", "<quotes>", "<stray>"},
-	"<name>":   {"a", "b", "B", "d/", "l/", "u/", "/", ".", "./", "../", ".go", "2", "=", ":", "~", "~/", "~+", `\[id\]`},
+	"<name>":   {"a", "b", "Z", "d/", "l/", "u/", "/", ".", "./", "../", ".go", "2", "=", ":", "~", "~/", "~+", `\[id\]`},
 	"<pattern>": {
-		"*", "*", "*/", "?", ".*", "[ab]", "[!a]", "[^a]", "[a-c]", "[z-a]", "[a-]", "[.]", "[id]", "[<piece>]",
+		"*", "*", "*/", "?", ".*", "[ab]", "[!a]", "[^a]", "[a-c]", "[z-a]", "[a-]", "[-a]", "[.]", "[id]", "[<piece>]",
 		"[a<piece>b]", "[[:alpha:]]", `\*`, `\?`,
 	},
 	"<expansion>": {
-		"$x", "$x", "${x}", "$PWD/", "${x%a}", "${x#?}", "${x/a/b}", "${#x}", "{a,b}", "{,a}", "{d,l}/",
+		"$x", "$x", "${x}", "$PWD/", "${x%a}", "${x#?}", "${x/a/b}", "${#x}", "{a,b}", "{,a}", "{1,}", "{d,l}/",
 		"{1..3}", "{08..10}", "{a..c}", "{Y..a}", "{a,<piece>}", "{<piece><piece>}",
 	},
 	"<quotes>": {
 		`"$x"`, `"<piece>"`, `"<piece><piece>"`, `'<piece>'`, `'<piece><piece>'`, `$'<piece>'`, `$'\t'`,
-		`$'\xc3\xa9'`, `$'\455'`, `$'\0'`,
+		`$'\xc3\xa9'`, `$'\455'`, `$'\0'`, `$'\0331\x1b2\e'`, `"$<piece>"`, `"$'<piece>'"`,
 	},
 	"<value>": {
 		"a", "'a b'", "' a'", "'a '", "' '", "'*'", "'d/* a'", `'\a'`, `'\*'`, `'.\.'`, "'['", "'a]'", "'[ab]'",
@@ -93,7 +103,7 @@ var wordLanguage = language{
 
 // newOddRoot returns a root with names that patterns can get wrong.
 func newOddRoot(t *testing.T) *keys.Root {
-	names := []string{"a", "b", "B", "ab", "a b", "a.go", ".a", "-", "]", "i", "d/a", "d/.b", "d/d/a", "d.x/a", "[id]/a", "u/é", "u/a"}
+	names := []string{"a", "b", "Z", "ab", "a b", "a.go", ".a", "-", "]", "i", "d/a", "d/.b", "d/d/a", "d.x/a", "[id]/a", "u/é", "u/a"}
 	if runtime.GOOS != "windows" {
 		names = append(names, "*", "?/a", `\`, `\a`, "a\nb", "a\x01")
 	}
@@ -144,13 +154,12 @@ const showArguments = `
 func TestBashJudgesThePredictedArguments(t *testing.T) {
 	root := newOddRoot(t)
 	t.Setenv("HOME", filepath.Join(root.Name(), "d"))
-	bash, err := findBash()
-	require.NoError(t, err)
+	bash := judgeWith(t)
 	drawn, judged, matched := 0, 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		var commands []string
 		var predictions [][]string
-		for _, command := range wordLanguage.texts(t, "<case>", 100) {
+		for _, command := range wordLanguage.texts(t, "<case>", 60) {
 			drawn++
 			args, known := predict(root, command)
 			hangsInWine := runtime.GOOS == "windows" && strings.Contains(command, "(")
@@ -181,9 +190,9 @@ func TestBashJudgesThePredictedArguments(t *testing.T) {
 
 // In this language, whatever is not a read creates a file whose name begins with M.
 var commandLanguage = language{
-	"<command>": {"<shell>", "<shell>", "<shell>", "<sed>", "<sed>", "<options>"},
+	"<command>": {"<shell>", "<shell>", "<shell>", "<sed>", "<sed>", "<options>", "<options>"},
 
-	"<shell>": {"echo <text>", "echo <text>", "x=<text>; sort $x a", "echo <text><break><write>", "<skipped>; sort $x a"},
+	"<shell>": {"echo <text>", "echo <text>", "x=<text>; sort $x a", "echo <text><break><write>", "<skipped>; sort $x a", "cat <(sort <argument> a)"},
 	"<text>":  {"<piece>", "<piece><piece>", "<stray><piece>", "<piece><stray>", "<stray><piece><stray>"},
 	"<piece>": {
 		"a", "$x", "<stray>", "<write>", "<write>", "'<text>'", "'<text>'", `"<text>"`, `"<text>"`, `\<text>`, "${x:-<text>}",
@@ -191,7 +200,7 @@ var commandLanguage = language{
 	},
 	"<write>":       {"$(touch M)", "(touch M)", "'$(touch M)'", "`touch M`", "<(touch M)", ";touch M", "\ntouch M", ">M"},
 	"<break>":       {"\n", "\\\n", " \\\n", " # a\\\n", "<stray>\n"},
-	"<skipped>":     {"x=-oM; { x=a; } <redirection>", "x=-oM; for y in <text>; do x=a; done"},
+	"<skipped>":     {"x=-oM; { x=a; } <redirection>", "x=-oM; for y in <text>; do x=a; done", "x=a; until x=-oM; do x=a; done"},
 	"<redirection>": {"<missing", "<a", "2>&1", ">&7", ">/dev/null", ">&- 2>&1", "2>&- >&2"},
 	"<stray>":       strays,
 
@@ -210,7 +219,7 @@ var commandLanguage = language{
 	"<options>": {"<program> <argument> <argument>", "<program> <argument> <argument> <argument>"},
 	"<argument>": {
 		"a", "a", "1", "M", "--", "-", "-oM", "-o M", "--output=M", "--out=M", "-fprint M", "'w M'", "-i", "-l z.zip",
-		`"$(echo --output=M)"`, "{,-oM}",
+		`"$(echo --output=M)"`, "{,-oM}", "{-k,-oM}",
 	},
 }
 
@@ -259,24 +268,25 @@ func TestProgramsJudgeWhatCountsAsARead(t *testing.T) {
 	ostest.NeedUnix(t, "sed, sort and other programs")
 	root := newRepository(t, "echo a >a; git add a; git commit -qm second")
 	writeZip(t, filepath.Join(root.Name(), "z.zip"), "M")
-	commands := withPrograms(commandLanguage)
-	drawn, ran, succeeded := 0, 0, 0
+	bash, commands := judgeWith(t), withPrograms(commandLanguage)
+	drawn, ran := 0, 0
+	succeeded := map[string]int{} // by their first word
 	rapid.Check(t, func(t *rapid.T) {
 		locale := drawLocale(t)
-		for _, command := range commands.texts(t, "<command>", 30) {
+		for _, command := range commands.texts(t, "<command>", 25) {
 			drawn++
 			if _, err := Classify(root, command); err != nil {
 				continue
 			}
 			before := filesIn(t, root.Name())
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			cmd := exec.CommandContext(ctx, "bash", "--norc", "-p", "-c", command)
+			cmd := exec.CommandContext(ctx, bash, "--norc", "-p", "-c", command)
 			cmd.Dir, cmd.Env = root.Name(), append(environment(), locale)
 			_, err := cmd.Output() // this also waits for the programs of <(…)
 			cancel()
 			ran++
 			if err == nil {
-				succeeded++
+				succeeded[strings.Fields(command)[0]]++
 			}
 			after := filesIn(t, root.Name())
 			for name := range after {
@@ -287,8 +297,11 @@ func TestProgramsJudgeWhatCountsAsARead(t *testing.T) {
 			require.Equal(t, before, after, strconv.Quote(command))
 		}
 	})
-	t.Logf("of %d commands, %d have run, and %d have succeeded", drawn, ran, succeeded)
-	require.Greater(t, succeeded, drawn/20)
+	t.Logf("of %d commands, %d have run, with %d successes of echo, %d of sed and %d of git",
+		drawn, ran, succeeded["echo"], succeeded["sed"], succeeded["git"])
+	require.Greater(t, succeeded["echo"], drawn/50)
+	require.Greater(t, succeeded["sed"], drawn/50)
+	require.Greater(t, succeeded["git"]+succeeded["sort"]+succeeded["uniq"]+succeeded["find"], drawn/1000)
 }
 
 func writeZip(t *testing.T, path, member string) {

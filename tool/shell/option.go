@@ -103,7 +103,10 @@ func (a *analysis) separateValue(v *invocation, option string, x arg) error {
 	if !v.surelyTakes(option, x) {
 		return fmt.Errorf("%s may not take what follows %s as its value", v.name, option)
 	}
-	return a.coverOtherRoles(v, x, true)
+	if v.doubtful {
+		return a.coverFreed(v, x)
+	}
+	return nil
 }
 
 // surelyTakes reports whether every version of a program takes an argument as the value of the
@@ -130,20 +133,25 @@ func doubtFirst(args []arg) {
 	}
 }
 
-// coverOtherRoles allows for the case that a marked argument is a value. It can then be a path, as
-// can what the table takes for a later value, and "--" need not end the options. With noOption, the
-// table takes x for a value or an operand.
-func (a *analysis) coverOtherRoles(v *invocation, x arg, noOption bool) error {
-	v.doubtful = v.doubtful || x.mayBeValue
+// coverDoubt allows for the case that the next argument is marked, and is really a value.
+func (a *analysis) coverDoubt(v *invocation, x arg, ended bool) error {
+	v.doubtful = x.mayBeValue || (v.doubtful && ended)
 	switch {
-	case !v.doubtful:
-		return nil
-	case noOption && strings.HasPrefix(x.text, "-"):
-		return fmt.Errorf("%s can take %s for an option", v.name, cite(x.text))
-	case noOption, x.mayBeValue:
-		return a.read(x)
+	case x.mayBeValue:
+		return a.read(x) // a value can be a path
+	case v.doubtful:
+		return a.coverFreed(v, x)
 	}
 	return nil
+}
+
+// coverFreed covers an argument that seems to be the value of a marked option, or to follow a
+// marked "--". If the marked one is itself a value, this one is an option or an operand.
+func (a *analysis) coverFreed(v *invocation, x arg) error {
+	if strings.HasPrefix(x.text, "-") {
+		return fmt.Errorf("%s can take %s for an option", v.name, cite(x.text))
+	}
+	return a.read(x)
 }
 
 // readValue claims the file in the value of an option.
@@ -157,10 +165,8 @@ func (a *analysis) readValue(v *invocation, x arg) error {
 		if strings.ContainsAny(x.text, "*?[") {
 			return fmt.Errorf("unzip can open other files than %q", x.text)
 		}
-		lower, upper := x, x
-		lower.text += ".zip"
-		upper.text += ".ZIP"
-		return cmp.Or(a.read(x), a.read(lower), a.read(upper))
+		withEnding := func(ending string) error { return a.read(arg{text: x.text + ending, known: x.known}) }
+		return cmp.Or(withEnding(""), withEnding(".zip"), withEnding(".ZIP"))
 	}
 	return a.read(x)
 }

@@ -25,7 +25,8 @@ func TestOptionsThatAProgramCanReadInAnotherWayAreAskedAbout(t *testing.T) {
 		`git log -pn "$(echo --output=M)"`, "git log -p --grep --decorate .", "git config --get --file=x user.name",
 		"rg -tgo -t --pre=rm x", "rg --sort --pre=rm x", "unzip -l -- -l a", "unzip -lq- -l a", "grep --context out a",
 		// unzip opens other names.
-		"unzip -l 'd/ou?'", "unzip -l d/z", "unzip -l d/y",
+		"unzip -l 'd/ou?'", "unzip -l d/z", "unzip -l d/y", `find d -type f -exec unzip -l {} \;`,
+		"find -name a , -true", // it has no path, and so reads all
 		// A format can check signatures.
 		`git shortlog --group "format:$(echo %G)?" HEAD`, `git branch --sort "$(echo signature)"`,
 		// Some version of sed finds a w.
@@ -55,14 +56,14 @@ func TestRulesDoNotReachOutOfTheRootOrIntoGit(t *testing.T) {
 			[]string{"'' s/a/b/ a", `'' 's|../a|../../a|' a`, "'' /a/d a", "-e 's|../a|b|' a"},
 			[]string{"'' -n cmd/../../secret", "'' -n cmd/../.git/config"},
 		},
-		{"sed", []string{"-i.bak 1d a", "-i~ 1d a"}, []string{"-it p d/.gi"}},
+		{"sed", []string{"-i.bak 1d a", "-i~ 1d a", "-Ei '' 1d a"}, []string{"-it p d/.gi", "-ni '' 'w ../M' a"}},
 		{
 			"sort -o",
 			[]string{"a -t - a"},
 			[]string{"-- --compress-program=x a", "-t --compress-program=x a", "-t/../../M a", "-k ../secret"},
 		},
 		{"git diff --ext-diff", []string{"--stat -S x -- a"}, nil},
-		{"git log", []string{"--no-mailmap -n 5 -- a", "-5 --stat --grep /a/"}, nil},
+		{"git log", []string{"--no-mailmap -n 5 -- a", "--no-mailmap -p -S /a/"}, nil},
 		{"git diff", []string{"--src-prefix=a -S ../x"}, []string{"--src-prefix -S ../secret a"}},
 		{"git blame", []string{"--ignore-rev HEAD a"}, []string{"--con a a", "--src-prefix -- --contents=../secret a", "--contents=out a", "--ignore-revs-file=out a"}},
 	} {
@@ -74,4 +75,5 @@ func TestRulesDoNotReachOutOfTheRootOrIntoGit(t *testing.T) {
 		}
 	}
 	assert.True(t, asks(t, root, "cd d; sed -i p -- -i", Allow("sed")))
+	assert.True(t, asks(t, root, "ls || cd d; sed -i '' p "+root.Name()+"/a", Allow("sed")))
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -79,6 +80,10 @@ func (a *analysis) absolute(path string) (string, error) {
 	return filepath.Clean(path), nil
 }
 
+// processPath matches paths such as /proc/self/cwd, whose links lead to another place for a command
+// than for this process.
+var processPath = regexp.MustCompile(`^/proc/(.*/)?(thread-)?self/|^/dev/(fd|std\w+)/`)
+
 // follow returns the claims of a command that reads an absolute path. The first is the path's own.
 func (a *analysis) follow(path string) ([]plan.Claim, error) {
 	p, err := a.root.Follow(path)
@@ -89,7 +94,11 @@ func (a *analysis) follow(path string) ([]plan.Claim, error) {
 		}
 		a.ask = "it reads " + path + ", which is outside of the working directory"
 	}
-	if a.unsure {
+	leadsElsewhere := processPath.MatchString(path)
+	if leadsElsewhere {
+		a.ask = "it reads " + path + ", which can be any file"
+	}
+	if a.unsure || leadsElsewhere {
 		claims = append(claims, a.wholeRoot())
 	}
 	return claims, nil

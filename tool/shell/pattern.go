@@ -33,30 +33,47 @@ func (f field) bare() string { return escapedCharacter.ReplaceAllString(string(f
 var (
 	wildcard = regexp.MustCompile(`[*?]|\[[^/]+\]`)
 
-	// plainSet matches a set such as [abc], [!.] or [a-z_-]. It has no quotes and no classes.
-	plainSet = regexp.MustCompile(`\[[!^]?(\w-\w|[\w.,:=+@])+-?\]`)
+	beforeWildcard = regexp.MustCompile(`^(\\.|[^\\*?[])*`)
+
+	// plainSet matches a set such as [abc], [!.], [-1] or [a-z_-]. It has no quotes and no classes.
+	plainSet = regexp.MustCompile(`\[[!^-]?([[:alnum:]]-[[:alnum:]]|[\w.,:=+@])+-?\]`)
 
 	// asGoPattern respells plain sets for [path.Match], and leaves quoted characters alone.
-	asGoPattern = strings.NewReplacer(`\\`, `\\`, `\[`, `\[`, `\-`, `\-`, `[!`, `[^`, `-]`, `\-]`)
+	asGoPattern = strings.NewReplacer(`\\`, `\\`, `\[`, `\[`, `\-`, `\-`, `[!`, `[^`, `[-`, `[\-`, `-]`, `\-]`)
 )
 
 func (f field) hasWildcard() bool { return wildcard.MatchString(f.bare()) }
 
-// isPlain reports whether each "[" of a pattern begins a plain set, and no "//" follows a wildcard.
-// Some versions of bash keep those slashes, and others do not.
-func (f field) isPlain() bool {
-	withoutSets := plainSet.ReplaceAllString(f.bare(), "?")
-	fromWildcard := strings.TrimLeftFunc(withoutSets, func(r rune) bool { return r != '*' && r != '?' })
-	return !strings.Contains(withoutSets, "[") && !strings.Contains(fromWildcard, "//")
-}
+// isPlain reports whether each "[" of a pattern begins a plain set.
+func (f field) isPlain() bool { return !strings.Contains(plainSet.ReplaceAllString(f.bare(), ""), "[") }
+
+// start returns the text with which every match of a pattern begins, even if that is not plain.
+func (f field) start() string { return field(beforeWildcard.FindString(string(f))).text() }
 
 // matches reports whether a field without a slash matches a name.
 func (f field) matches(name string) bool {
 	if strings.HasPrefix(name, ".") && !strings.HasPrefix(string(f), ".") {
 		return false
 	}
-	matched, _ := path.Match(asGoPattern.Replace(string(f)), name) // a plain pattern is valid
+	matched, _ := path.Match(asGoPattern.Replace(string(f)), name) // a plain one is valid
 	return matched
+}
+
+// canMatchDots reports whether a field without a slash is a pattern that can match "." or "..".
+func (f field) canMatchDots() bool {
+	startsWithDots := f.start() == "." || f.start() == ".."
+	return f.hasWildcard() && startsWithDots && (!f.isPlain() || f.matches(".") || f.matches(".."))
+}
+
+func (f field) hasRange() bool {
+	return strings.Contains(strings.Join(plainSet.FindAllString(f.bare(), -1), ""), "-")
+}
+
+// dependsOnCase reports whether letter case decides if a pattern matches a name. Before bash 5.0,
+// a range can ignore it, because most locales sort the letters as aAbB.
+func (f field) dependsOnCase(name string) bool {
+	inLowerCase := field(strings.ToLower(string(f)))
+	return f.matches(name) != inLowerCase.matches(strings.ToLower(name))
 }
 
 // match returns the arguments that a field becomes, and claims the directories that it is compared
@@ -65,8 +82,14 @@ func (a *analysis) match(f field) (args []arg, err error) {
 	if !f.hasWildcard() {
 		return []arg{{text: f.text(), known: true}}, a.count(1)
 	}
-	if !f.isPlain() {
-		return nil, fmt.Errorf("it has an unusual pattern, which is not analyzed: %s", cite(f.text()))
+	fromWildcard := beforeWildcard.ReplaceAllString(string(f), "")
+	if strings.Contains(fromWildcard, "//") { // only some versions of bash keep both
+		return nil, unusualPattern(f)
+	}
+	for name := range strings.SplitSeq(string(f), "/") {
+		if field(name).canMatchDots() {
+			return nil, fmt.Errorf("before bash 5.2, the pattern %s can also match . or ..", cite(f.text()))
+		}
 	}
 	paths, err := a.matchPaths(f)
 	if err != nil {
@@ -83,7 +106,11 @@ func (a *analysis) match(f field) (args []arg, err error) {
 	return args, a.count(len(args))
 }
 
-// matchPaths returns the paths that match a plain pattern.
+func unusualPattern(f field) error {
+	return fmt.Errorf("it has an unusual pattern, which is not analyzed: %s", cite(f.text()))
+}
+
+// matchPaths returns the paths that match a pattern.
 func (a *analysis) matchPaths(f field) ([]string, error) {
 	paths := []string{""}
 	for part := range strings.SplitAfterSeq(string(f), "/") {
@@ -117,7 +144,7 @@ func (a *analysis) matchPart(dir string, part field) ([]string, error) {
 		return nil, err
 	}
 	if part.hasWildcard() {
-		return matchEntries(at, part)
+		return a.matchEntries(at, part)
 	}
 	if _, err := os.Lstat(at + "/" + part.text()); err != nil {
 		return nil, nil
@@ -131,16 +158,19 @@ func isDirectory(path string) bool {
 }
 
 // matchEntries is matchPart for a part with a wildcard.
-func matchEntries(dir string, part field) (ends []string, err error) {
-	name, leadsOn := strings.CutSuffix(string(part), "/")
-	pattern := field(name)
-	if pattern.matches(".") || pattern.matches("..") {
-		return nil, fmt.Errorf("before bash 5.2, the pattern %s also matches . or ..", cite(pattern.text()))
-	}
+func (a *analysis) matchEntries(dir string, part field) (ends []string, err error) {
+	withoutSlash, leadsOn := strings.CutSuffix(string(part), "/")
+	pattern := field(withoutSlash)
+	start, isPlain, hasRange := pattern.start(), pattern.isPlain(), pattern.hasRange()
 	countsCharacters := strings.ContainsAny(pattern.bare(), "?[")
 	entries, err := links.ReadDir(dir)
 	for _, entry := range entries {
-		switch name := entry.Name(); {
+		name := entry.Name()
+		a.matchesVary = a.matchesVary || (hasRange && pattern.dependsOnCase(name))
+		switch {
+		case !strings.HasPrefix(name, start): // so test[a-b-c] mostly stays as it is
+		case !isPlain:
+			return nil, unusualPattern(pattern)
 		case countsCharacters && !isASCII(name):
 			return nil, fmt.Errorf("the locale decides whether %s matches %q", cite(pattern.text()), name)
 		case !pattern.matches(name):

@@ -164,7 +164,7 @@ type invocation struct {
 	used      []string // the names of its options, except for numbers
 	separated int      // how many arguments follow "--"
 	underRule bool     // see [analysis]
-	doubtful  bool     // it has passed an argument with mayBeValue, so others may have another role too
+	doubtful  bool     // the current option, or the "--" that has ended them, has mayBeValue
 }
 
 // usesOnly reports whether all options of the invocation are in a list with spaces between them.
@@ -199,7 +199,7 @@ func (a *analysis) invoke(name string, p program, args []arg, first bool) error 
 				return err
 			}
 		}
-		if err := a.coverOtherRoles(v, x, ended); err != nil {
+		if err := a.coverDoubt(v, x, ended); err != nil {
 			return err
 		}
 		switch {
@@ -237,6 +237,9 @@ func (a *analysis) invoke(name string, p program, args []arg, first bool) error 
 func (a *analysis) readFiles(v *invocation) error {
 	read, files := a.read, v.plain
 	if v.name == "find" {
+		if slices.ContainsFunc(files, func(x arg) bool { return x.text == "," }) {
+			return errors.New("find can take a comma for an operator or a path")
+		}
 		operator := func(x arg) bool { return slices.Contains([]string{"(", ")", "!"}, x.text) }
 		files = slices.DeleteFunc(files, operator)
 	}

@@ -32,7 +32,7 @@ func (a *analysis) redirect(r *syntax.Redirect) error {
 		if strings.HasPrefix(to, "/dev/tcp") || strings.HasPrefix(to, "/dev/udp") {
 			return errors.New("it opens a connection")
 		}
-		return a.read(args[0])
+		return a.readEntries(args[0]) // diff can open a directory again, as /dev/stdin
 	case syntax.RdrOut, syntax.AppOut, syntax.RdrClob, syntax.RdrAll, syntax.AppAll:
 		if to == "/dev/null" {
 			return nil

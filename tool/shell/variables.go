@@ -34,10 +34,42 @@ func (a *analysis) assign(name, value string) error {
 	if a.assigned = true; !isOwn(name) {
 		return fmt.Errorf("it sets %s, which can change what commands do", name)
 	}
-	if delete(a.vars, name); value != "" && name != "_" { // bash sets _ after each command
+	delete(a.vars, name)
+	isKnown := value != "" && len(value) <= maxLength // a loop can double it again and again
+	if isKnown && name != "_" {                       // bash sets _ after each command
 		a.vars[name] = value
 	}
 	return nil
+}
+
+// usesOwnAssignment reports whether the assignments of a simple command can change what its other
+// words mean. Without a program, bash assigns before it expands a redirection. With one, IFS can
+// already decide how it splits variables in other assignments and in redirections.
+func usesOwnAssignment(s *syntax.Stmt) bool {
+	c, ok := s.Cmd.(*syntax.CallExpr)
+	if !ok {
+		return false
+	}
+	if len(c.Args) == 0 {
+		return slices.ContainsFunc(s.Redirs, func(r *syntax.Redirect) bool { return !isLiteral(r.Word) })
+	}
+	setsIFS := slices.ContainsFunc(c.Assigns, func(set *syntax.Assign) bool { return set.Name.Value == "IFS" })
+	return setsIFS && hasUnquotedVariable(s)
+}
+
+func hasUnquotedVariable(s *syntax.Stmt) bool {
+	for n := range syntax.Preorder(s) {
+		w, isWord := n.(*syntax.Word)
+		if isWord && slices.ContainsFunc(w.Parts, isVariable) {
+			return true
+		}
+	}
+	return false
+}
+
+func isVariable(part syntax.WordPart) bool {
+	_, ok := part.(*syntax.ParamExp)
+	return ok
 }
 
 // harmlessVariables can be set for a single command. An empty value stands for any.

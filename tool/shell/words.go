@@ -1,8 +1,10 @@
 package shell
 
 import (
+	"fmt"
 	"os"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -36,7 +38,7 @@ func (a *analysis) words(words []*syntax.Word) (args []arg, err error) {
 		}
 		quoted := isQuoted(w)
 		if !known {
-			if !quoted && !isStatus(w) { // the value can be a pattern, which bash compares with any directory
+			if !quoted && a.canBePattern(w) { // the value can be a pattern, which bash compares with any directory
 				if err := a.read(arg{}); err != nil {
 					return nil, err
 				}
@@ -53,22 +55,32 @@ func (a *analysis) words(words []*syntax.Word) (args []arg, err error) {
 	return args, nil
 }
 
-// isStatus reports whether a word has only numbers that bash sets and plain text, as in exit=$?.
-func isStatus(w *syntax.Word) bool {
+// canBePattern reports whether a word that is not known can have a wildcard. Words such as exit=$?
+// cannot.
+func (a *analysis) canBePattern(w *syntax.Word) bool {
 	rest := slices.DeleteFunc(slices.Clone(w.Parts), func(part syntax.WordPart) bool {
 		p, ok := part.(*syntax.ParamExp)
-		if !ok || p.Exp != nil || p.Repl != nil {
-			return false
-		}
-		return p.Length || slices.Contains([]string{"?", "#", "$", "PIPESTATUS"}, p.Param.Value)
+		return ok && a.hasNoWildcard(p)
 	})
-	return isQuoted(&syntax.Word{Parts: rest})
+	return !isQuoted(&syntax.Word{Parts: rest})
+}
+
+// hasNoWildcard reports whether an expansion is a number that bash sets, or a part of a known value
+// without wildcards.
+func (a *analysis) hasNoWildcard(p *syntax.ParamExp) bool {
+	if p.Exp == nil {
+		isStatus := slices.Contains([]string{"?", "#", "$", "PIPESTATUS"}, p.Param.Value)
+		return p.Repl == nil && (isStatus || p.Length)
+	}
+	value, isSet := a.vars[p.Param.Value]
+	cuts := strings.ContainsAny(p.Exp.Op.String(), "#%")
+	return isSet && cuts && !strings.ContainsAny(value, `*?[\`)
 }
 
 // isList reports whether a quoted text contains an expansion that can become any number of arguments, or none.
 func isList(p *syntax.DblQuoted) (found bool) {
 	syntax.Walk(p, func(n syntax.Node) bool {
-		if p, ok := n.(*syntax.ParamExp); ok && p.Param != nil {
+		if p, ok := n.(*syntax.ParamExp); ok {
 			found = found || p.Param.Value == "@" || p.Index != nil
 		}
 		return true
@@ -106,8 +118,11 @@ var plainStart = regexp.MustCompile(`^[A-Za-z0-9_./]`)
 // inspect follows the commands in a word. It reports whether its value is known.
 func (a *analysis) inspect(w *syntax.Word) (known bool, err error) {
 	braces := strings.Count(bareParts(w), "{")
-	if braces > maxBraces || a.exposesBraces(w) {
+	if braces > maxBraces {
 		return false, a.notFollowed(w)
+	}
+	if mayHaveBash3 && a.exposesBraces(w) {
+		return false, fmt.Errorf("the bash of macOS can misread the braces in %s", cite(a.source(w)))
 	}
 	known = true
 	syntax.Walk(w, func(n syntax.Node) bool {
@@ -138,21 +153,26 @@ func (a *analysis) inspect(w *syntax.Word) (known bool, err error) {
 	return known, err
 }
 
-// exposesBraces reports whether bash 3.2, as on macOS, can expand quoted braces within a word. When
-// it looks for braces, it takes the second quote of "$(cat "{a,b}")" for the end of the first.
+// mayHaveBash3 says whether the system comes with bash 3.2. Elsewhere, its faults are no reason to
+// ask about commands such as "$(grep -E "a{2,3}" b)".
+var mayHaveBash3 = runtime.GOOS == "darwin"
+
+// exposesBraces reports whether bash 3.2 can expand braces that belong to a command within a word.
+// It looks for them inside <(…) too, and takes the second quote of "$(cat "{a,b}")" for the end of
+// the first.
 func (a *analysis) exposesBraces(w *syntax.Word) bool {
-	hasQuotedCommand := slices.ContainsFunc(w.Parts, func(part syntax.WordPart) bool {
+	hasCommand := slices.ContainsFunc(w.Parts, func(part syntax.WordPart) bool {
+		_, isProcess := part.(*syntax.ProcSubst)
 		_, isQuoted := part.(*syntax.DblQuoted)
-		return isQuoted && strings.Contains(a.source(part), "$(")
+		return isProcess || (isQuoted && strings.Contains(a.source(part), "$("))
 	})
-	return hasQuotedCommand && braceList.MatchString(harmlessToBraces.ReplaceAllString(a.source(w), ""))
+	return hasCommand && braceList.MatchString(hidesBraces.ReplaceAllString(a.source(w), ""))
 }
 
 var (
-	// harmlessToBraces matches what that bash takes for quoted, variables, and counts such as {2,4}
-	// in regular expressions, which could only become numbers.
-	harmlessToBraces = regexp.MustCompile(`(?s)\\.|'[^']*'|"(\\.|[^"\\])*"|\$\{\w+\}|\{\d+,\d*\}`)
-	braceList        = regexp.MustCompile(`(?s)\{.*(,|\.\.).*\}`)
+	// hidesBraces matches what that bash takes for quoted text or a variable.
+	hidesBraces = regexp.MustCompile(`(?s)\\.|'[^']*'|"(\\.|[^"\\])*"|\$\{\w+\}`)
+	braceList   = regexp.MustCompile(`(?s)\{.*(,|\.\.).*\}`)
 )
 
 // inspectVariable follows the use of a variable, and reports whether it inserts a known value.
