@@ -1,7 +1,6 @@
 package shell
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -52,7 +51,7 @@ func (a *analysis) arguments(w *syntax.Word) (args []arg, err error) {
 	}
 	syntax.SplitBraces(withHome)
 	for alternative, err := range expand.BracesSeq(nil, withHome) {
-		if err := cmp.Or(err, a.count(1)); err != nil {
+		if err != nil {
 			return nil, err
 		}
 		pieces, err := a.pieces(alternative)
@@ -62,7 +61,11 @@ func (a *analysis) arguments(w *syntax.Word) (args []arg, err error) {
 		if !splitsPlainly(pieces) {
 			return nil, fmt.Errorf("versions of bash differ in how they split %s", cite(a.source(w)))
 		}
-		for _, f := range split(pieces) {
+		fields := split(pieces)
+		if err := a.count(max(1, len(fields))); err != nil { // an empty alternative takes time too
+			return nil, err
+		}
+		for _, f := range fields {
 			matches, err := a.match(f)
 			if err != nil {
 				return nil, err

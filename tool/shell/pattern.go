@@ -80,7 +80,7 @@ func (f field) dependsOnCase(name string) bool {
 // with.
 func (a *analysis) match(f field) (args []arg, err error) {
 	if !f.hasWildcard() {
-		return []arg{{text: f.text(), known: true}}, a.count(1)
+		return []arg{{text: f.text(), known: true}}, nil
 	}
 	fromWildcard := beforeWildcard.ReplaceAllString(string(f), "")
 	if strings.Contains(fromWildcard, "//") { // only some versions of bash keep both
