@@ -42,13 +42,13 @@
 //
 //   - If continue ends a round of for (let i = …), the callbacks of that round see a later i. A loop
 //     with for…of does not have this fault.
-//   - If an exception leaves a block within a loop, the callbacks from that block see the constants
-//     of a later round. Variables that are declared outside the try are not affected.
+//   - If an exception leaves a block within a loop, the callbacks from that block see its variables
+//     as they are in a later round, or throw. Variables from outside the try are not affected.
 //
 // The engine also differs in these ways:
 //
-//   - After break or return in for await, the program does not wait for the generator's finally.
-//   - BigInt.asUintN(64, x) can be negative.
+//   - A program that leaves for await early does not wait for the generator's finally.
+//   - BigInt.asUintN can return a negative number, as it does for 32 or 64 bits of -1n.
 //   - The stack of an error does not include its message.
 //   - A recursion throws at a depth of about 1,200, or about 240 if it passes through forEach.
 //

@@ -24,7 +24,7 @@ func TestWhiteSpaceAroundADateIsIgnored(t *testing.T) {
 		for (const date of ["2024-03-05", "2024-03-05T01:00:00+01:00", "Tue Mar 5 00:00:00 2024 +0000"])
 			for (const space of ["", " ", "\t", "\r", "\n", "\r\n", "\u00a0", "\ufeff"])
 				for (const text of [space + date, date + space, space + date + space]) {
-					const times = [+new Date(text), +new Date([text]), +new (class extends Date {})(text), Date.parse(text)];
+					const times = [+new Date(text), +new (class extends Date {})(text), Date.parse(text)];
 					if (times.some(time => time !== want)) wrong.push(text);
 				}
 		return wrong`
@@ -40,6 +40,7 @@ func TestDateIsOtherwiseTheStandardOne(t *testing.T) {
 		`return [5, null, true, new Date(1234), {valueOf: () => 7}].map(x => +new Date(x))`: `[5,0,1,1234,7]`,
 		`return [new Date(undefined), new Date("\n"), Date.parse()].map(isNaN)`:             `[true,true,true]`,
 		`const d = new Date("2024", "2", "5"); return [d.getMonth(), d.getDate()]`:          `[2,5]`,
+		`Object.prototype.get = () => 0; return Date.UTC(1970)`:                             `0`,
 		`Date.now = () => 7; return Date.now()`:                                             `7`,
 	} {
 		assert.Equal(t, want, returned(t, source), source)
@@ -67,10 +68,10 @@ func TestTheDocumentedDifferencesFromNode(t *testing.T) {
 		 for await (const item of items()) break;
 		 return closed`: `false`,
 
-		`return BigInt.asUintN(64, -1n) < 0n`:                       `true`,
-		`return new Error("words").stack.includes("words")`:         `false`,
-		`function f() { depth++; f() } ` + depth:                    `12`,
-		`function f() { depth++; [0].forEach(() => f()) } ` + depth: `2`,
+		`return [32, 64].map(bits => BigInt.asUintN(bits, -1n) < 0n)`: `[true,true]`,
+		`return new Error("words").stack.includes("words")`:           `false`,
+		`function f() { depth++; f() } ` + depth:                      `12`,
+		`function f() { depth++; [0].forEach(() => f()) } ` + depth:   `2`,
 	} {
 		assert.Equal(t, want, returned(t, source), source)
 	}

@@ -48,9 +48,10 @@
   // and "\t2024-03-05" for a day in 2001.
   const { construct } = Reflect, parseDate = Date.parse;
   const TrimmingDate = new Proxy(Date, {
+    __proto__: null, // or a method that a program adds to all objects, such as get, would be a trap
     construct(target, args, newTarget) {
-      const isText = args.length === 1 && (typeof args[0] === "string" || isArray(args[0]));
-      return construct(target, isText ? [`${args[0]}`.trim()] : args, newTarget);
+      const isText = args.length === 1 && typeof args[0] === "string";
+      return construct(target, isText ? [args[0].trim()] : args, newTarget);
     },
   });
   hide(Date, "parse", function parse(text) { return parseDate(`${text}`.trim()); });
