@@ -193,19 +193,17 @@ func reportSubAgent(stoppable context.Context, path string, config harness.Confi
 		if err != nil {
 			return err
 		}
-		if stoppable.Err() != nil {
-			return agent.Note("The user has stopped the sub-agent. Do not resume its task unasked. " + report)
-		}
 		if err := agent.Note(report); err != nil {
 			return err
 		}
-		// A stop that comes from now on must end this turn.
-		ctx, cancel := context.WithCancelCause(ctx)
-		defer cancel(nil)
-		unlink := context.AfterFunc(stoppable, func() { cancel(context.Cause(stoppable)) })
-		defer unlink()
-		answer, err = agent.Continue(ctx)
-		if errors.Is(err, tool.ErrPending) {
+		turn, cancel := context.WithTimeout(stoppable, 2*time.Minute)
+		defer cancel()
+		context.AfterFunc(ctx, cancel)     // on PostgreSQL, ctx ends if the log is lost
+		answer, err = agent.Continue(turn) // after a stop, this begins no turn
+		switch {
+		case stoppable.Err() != nil:
+			return agent.Note("The user has stopped the sub-agent. Do not resume its task unasked.")
+		case errors.Is(err, tool.ErrPending):
 			return nil
 		}
 		return err
@@ -220,14 +218,14 @@ func TestAStoppedSubAgentBeginsNoTurn(t *testing.T) {
 		stopAfter    time.Duration
 		keepLog      time.Duration // how long the first request keeps the log after its turn
 		turns        int           // before the user writes again
-		err          error
-		reads        []string
+		result       string
+		isStopped    bool
 	}{
-		"it finishes":                 {time.Second, 2 * time.Hour, 0, 2, nil, []string{report + "refunded 1"}},
-		"it times out":                {3 * time.Hour, 2 * time.Hour, 0, 2, nil, []string{report + "refund was not run"}},
-		"a stop while it works":       {time.Minute, time.Second, 0, 1, nil, []string{stopped, report + "refund was not run"}},
-		"a stop before the report":    {2 * time.Second, 10 * time.Second, time.Minute, 1, nil, []string{stopped, report + "refunded 1"}},
-		"a stop of the report's turn": {time.Second, 10 * time.Second, 0, 2, harness.ErrStopped, []string{report + "refunded 1", "has stopped the task"}},
+		"it finishes":                 {time.Second, 2 * time.Hour, 0, 2, "refunded 1", false},
+		"it times out":                {3 * time.Hour, 2 * time.Hour, 0, 2, "refund was not run", false},
+		"a stop while it works":       {time.Minute, time.Second, 0, 1, "refund was not run", true},
+		"a stop before the report":    {2 * time.Second, 10 * time.Second, time.Minute, 1, "refunded 1", true},
+		"a stop of the report's turn": {time.Second, 10 * time.Second, 0, 2, "refunded 1", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -268,15 +266,35 @@ func TestAStoppedSubAgentBeginsNoTurn(t *testing.T) {
 				button := time.AfterFunc(tt.stopAfter, func() { running.cancel("chat") })
 				defer button.Stop()
 				ask("Go.", tt.keepLog)
-				assert.ErrorIs(t, <-reported, tt.err)
+				assert.NoError(t, <-reported)
 				assert.Equal(t, tt.turns, ask("What has happened?", 0))
-				for _, want := range tt.reads {
-					assert.Equal(t, 1, strings.Count(read, want), "%q in %s", want, read)
+				assert.Equal(t, 1, strings.Count(read, report+tt.result), read)
+				assert.Equal(t, tt.isStopped, strings.Contains(read, stopped), read)
+				for range running.sessionOf.Range {
+					t.Error("the sub-agent is still registered")
 				}
-				assert.Equal(t, tt.turns == 1, strings.Contains(read, stopped))
 			})
 		})
 	}
+}
+
+func TestTheTurnOfAReportCanPauseAndCannotHang(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		later := func(context.Context, tool.Question) (tool.Answer, error) { return tool.Answer{}, tool.ErrPending }
+		config := harness.Config{
+			Model:    modelThatCalls("Manager", "refund", `{"ID":"1"}`),
+			Tools:    refundTools(),
+			Pipeline: &tool.Pipeline{Policy: askingPipeline().Policy, Approve: later},
+		}
+		_, err := reportSubAgent(t.Context(), filepath.Join(t.TempDir(), "a.jsonl"), config, "Done.")
+		assert.NoError(t, err)
+
+		config.Model = func(ctx context.Context, _ harness.Request) (session.Message, error) {
+			return session.Message{}, sleep(ctx, time.Hour)
+		}
+		_, err = reportSubAgent(t.Context(), filepath.Join(t.TempDir(), "b.jsonl"), config, "Done.")
+		assert.ErrorIs(t, err, context.DeadlineExceeded)
+	})
 }
 
 func TestASubAgentDoesNotStartIfAStopHasJustMissedIt(t *testing.T) {
