@@ -25,7 +25,7 @@ import (
 // stop them. If they can block, give them timeouts of their own.
 //
 // If a nested call is still running when a grace period ends, Review and Observe can be called for
-// it after Run, or the Ask of an agent, has returned. So do not close what they write to at that point.
+// it after Run, or the Ask of an agent, has returned. So keep what they write to open after that return.
 type Pipeline struct {
 	// Policy decides whether a call may run. It can be asked several times about one call: right
 	// before the call starts, and again if the call has had to wait since then. With [AskFirst], it

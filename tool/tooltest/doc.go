@@ -107,12 +107,11 @@
 // whose look-up it changes, and one that uses the new record. exec.CheckClaims cannot find such a
 // mistake, because each call has the right claims when it runs.
 //
-// Nor does step 4 watch a call that its look-up has made exclusive, or look for a redirect that
-// only makes a call exclusive.
+// The step can also miss a redirect after which the look-up makes its call exclusive. The tool that
+// causes such a redirect must be exclusive too.
 //
-// Check is also likely to miss a unique value that passes from one record to another, such as an
-// email address that one call gives up and the next one takes. Let every change of such a value
-// claim its whole table.
+// Check can miss a unique value that passes from one record to another in two calls, where one
+// gives it up and the next one takes it. Let every change of such a value claim its whole table.
 //
 // Check runs your tools with package tool, one message at a time, and does not see how your host
 // runs them. So it does not find these mistakes:
