@@ -46,10 +46,11 @@ func TestArgumentsThatAreNotPlainAreAskedAbout(t *testing.T) {
 		"x=/dev/null; x=a >$x", "x=a_-oM; IFS=_ LANG=$(sort $x) true", "x=out_; IFS=_ cat <$x",
 		"x=echo; until x=touch; do x=echo; done; $x M", "while cd d; false; do cd ..; done; cat z.zip",
 		"x=-oM; if time x=a; then :; fi; sort $x a",
+		`x='a b'; echo ""$x`, "x='a b'; echo $x$", "echo ${y%a}",
 		"x='.?'; echo ${x%a}/*", "x=a; echo ${x:+*}", "x='d/*'; echo ${x%a}",
 		// Patterns.
 		"cat '[id]'/*", "cat d/ou['!'t]", "cat d/ou[tz-a]", "cat u/??", "cat u/[a]*", "cat .[.]/secret",
-		"grep -r x .*", "echo .?", "echo missing/.*", "echo .['.']", "echo *//a", "echo d/*/", "if true; then cd d; fi; echo *",
+		"grep -r x .*", "echo .?", "echo missing/.*", "echo d/e/.['.']", "echo d/e/*//a", "echo d/*/", "if true; then cd d; fi; echo *",
 		// Redirections.
 		"x=-oM; { x=a; } <missing; sort $x a",
 		"x=-oM; { x=a; } >&7; sort $x a",
@@ -75,6 +76,14 @@ func TestPlainArgumentsNeedNoApproval(t *testing.T) {
 	} {
 		assert.False(t, asks(t, root, command), command)
 	}
+}
+
+func TestWithoutHomeOnlyBashKnowsTheTilde(t *testing.T) {
+	for _, name := range []string{"HOME", "HOMEDRIVE", "HOMEPATH", "USERPROFILE"} {
+		t.Setenv(name, "")
+	}
+	_, err := Classify(newRoot(t), "cat ~/a")
+	assert.ErrorContains(t, err, `"~/a" is not followed`)
 }
 
 func setMayHaveBash3(t *testing.T, may bool) {

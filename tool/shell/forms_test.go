@@ -93,6 +93,7 @@ func TestTheReasonNamesAndQuotesTheText(t *testing.T) {
 		"cat <<'E' | wc\ntext\nE":    `it has a here-document, which is not analyzed: "<<'E' | wc"`,
 		"echo `ls`":                  "it has a command in backquotes, which is not analyzed: \"`ls`\"",
 		"echo $((1 + 1))":            `it has arithmetic, which is not analyzed: "$((1 + 1))"`,
+		"cat <((ls) )":               `it has arithmetic`,
 		"((1))":                      `it has arithmetic, which is not analyzed: "((1))"`,
 		`echo "${x:-'a'}"`:           `it has an unusual use of $, which is not analyzed: "${x:-'a'}\""`,
 		`echo $'\x01'`:               `it has an unusual use of $`,

@@ -63,6 +63,7 @@ func TestRulesDoNotReachOutOfTheRootOrIntoGit(t *testing.T) {
 			[]string{"-- --compress-program=x a", "-t --compress-program=x a", "-t/../../M a", "-k ../secret"},
 		},
 		{"git diff --ext-diff", []string{"--stat -S x -- a"}, nil},
+		{"git diff --src-prefix=a", []string{"-S ../x"}, nil},
 		{"git log", []string{"--no-mailmap -n 5 -- a", "--no-mailmap -p -S /a/"}, nil},
 		{"git diff", []string{"--src-prefix=a -S ../x"}, []string{"--src-prefix -S ../secret a"}},
 		{"git blame", []string{"--ignore-rev HEAD a"}, []string{"--con a a", "--src-prefix -- --contents=../secret a", "--contents=out a", "--ignore-revs-file=out a"}},

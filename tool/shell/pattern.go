@@ -59,10 +59,10 @@ func (f field) matches(name string) bool {
 	return matched
 }
 
-// canMatchDots reports whether a field without a slash is a pattern that can match "." or "..".
+// canMatchDots reports whether a field without a slash is a pattern that can match "..".
 func (f field) canMatchDots() bool {
 	startsWithDots := f.start() == "." || f.start() == ".."
-	return f.hasWildcard() && startsWithDots && (!f.isPlain() || f.matches(".") || f.matches(".."))
+	return f.hasWildcard() && startsWithDots && (!f.isPlain() || f.matches(".."))
 }
 
 func (f field) hasRange() bool {
@@ -88,7 +88,7 @@ func (a *analysis) match(f field) (args []arg, err error) {
 	}
 	for name := range strings.SplitSeq(string(f), "/") {
 		if field(name).canMatchDots() {
-			return nil, fmt.Errorf("before bash 5.2, the pattern %s can also match . or ..", cite(f.text()))
+			return nil, fmt.Errorf("before bash 5.2, the pattern %s can also match the directory above", cite(f.text()))
 		}
 	}
 	paths, err := a.matchPaths(f)
