@@ -50,7 +50,7 @@ func TestArgumentsThatAreNotPlainAreAskedAbout(t *testing.T) {
 		"x='.?'; echo ${x%a}/*", "x=a; echo ${x:+*}", "x='d/*'; echo ${x%a}",
 		// Patterns.
 		"cat '[id]'/*", "cat d/ou['!'t]", "cat d/ou[tz-a]", "cat u/??", "cat u/[a]*", "cat .[.]/secret",
-		"grep -r x .*", "echo .?", "echo missing/.*", "echo d/e/.['.']", "echo d/e/*//a", "echo d/*/", "if true; then cd d; fi; echo *",
+		"grep -r x .*", "echo .?", "echo missing/.*", "echo d/e/.[[:punct:]]", "echo d/e/*//a", "echo d/*/", "if true; then cd d; fi; echo *",
 		// Redirections.
 		"x=-oM; { x=a; } <missing; sort $x a",
 		"x=-oM; { x=a; } >&7; sort $x a",
