@@ -175,15 +175,15 @@ var (
 	// something. Git also takes abbreviations.
 	unsafeOption = regexp.MustCompile(`^(--(ou|op|ext|pre(=|$)|hostname-bin|help)|-\w*O)`)
 
-	// blameFile matches the options with which git blame shows another file. Its path starts at the
-	// top of the repository, so it is not the one that the analysis would check.
-	blameFile = regexp.MustCompile(`^--(con|ignore-revs)`)
+	// fileOption matches the options with which git blame and git ls-files read another file. Its
+	// path starts at the top of the repository, so it is not the one that the analysis would check.
+	fileOption = regexp.MustCompile(`^--(con|ignore-revs|exclude-f)`)
 )
 
 // ruleCovers reports whether a rule covers an option that the table does not have, as it lacks many
 // harmless ones of git and rg. All arguments count, since it is no longer known which are values.
 func (v *invocation) ruleCovers(option string) bool {
-	if v.name == "git blame" && blameFile.MatchString(option) {
+	if (v.name == "git blame" || v.name == "git ls-files") && fileOption.MatchString(option) {
 		return false
 	}
 	gitOrRipgrep := v.marks["PROJECT"] && v.name != "git config"

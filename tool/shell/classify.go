@@ -67,7 +67,7 @@ const (
 func analyze(root *keys.Root, command string, opts []Option) (*analysis, error) {
 	a := &analysis{root: root, command: command, options: newOptions(opts), call: plan.Free()}
 	err := a.parse()
-	if a.alone != nil && a.matchesVary {
+	if mayHaveBash3 && a.matchesVary && a.alone != nil {
 		a.ask = "what it does depends on the letter case that a range such as [a-z] matches"
 	}
 	if a.writes { // the command itself can create the names that its patterns match
@@ -165,8 +165,10 @@ func (a *analysis) body(cmd syntax.Command) error {
 		if c.Stmt == nil {
 			return nil
 		}
-		// Bash 3.2 runs the program time in some other places too, and that changes no scope.
-		return a.maybe(func() error { return a.stmt(c.Stmt) })
+		if mayHaveBash3 { // after if or "!", it runs the program time, which changes no scope
+			return a.maybe(func() error { return a.stmt(c.Stmt) })
+		}
+		return a.stmt(c.Stmt)
 	case *syntax.IfClause:
 		return a.branch(c)
 	case *syntax.ForClause:

@@ -103,8 +103,8 @@
 //	a[[:alpha:]]   a set with a class or with quotes, if any name begins with that "a"
 //	a?, a[bc]      if such a name is not ASCII, because its length depends on the locale
 //
-// On macOS, a list in braces is not followed within <(…), or within the inner quotes of
-// "$(grep "a{2,3}")", because bash 3.2 expands it too early.
+// On macOS, a few more commands get a question, because its bash has version 3.2. The main case is a
+// list in braces within <(…), or within the inner quotes of "$(grep "a{2,3}")".
 //
 // # Git
 //
@@ -180,11 +180,13 @@
 //   - Git's settings name no program that writes. Git runs programs from its settings for external
 //     diffs, text conversion, filters and the hook post-index-change. In a partial clone, git also
 //     fetches the objects that it lacks.
-//   - Other processes do not change links while a command runs.
+//   - Other processes do not change links while a command runs, and no link leads into /proc/self.
 //   - Bash has version 4.4 or later, or is the one of macOS. The locale's encoding is ASCII or UTF-8.
-//   - Files are not named so as to exploit the locale. The analysis sorts the matches of a pattern
-//     by their bytes, and bash by the locale, so "sed *" can get another name as its script. Before
-//     bash 5.0, "cat [a-z]" can also follow a link whose name is a capital, which is then not checked.
+//   - The locale's order of names does not matter. The analysis sorts the matches of a pattern by
+//     their bytes, and bash by the locale, so "sed *" can get another name as its script.
+//   - A range such as [a-z] matches no capitals, although it does in most locales before bash 5.0.
+//     Only on macOS does the analysis ask if that can make a command write, as it can "uniq [a-z]".
+//     Nowhere does it check a link that only such a bash matches.
 //
 // A search through a directory can follow links that lead out of the root, if its options say so.
 // [Policy] asks for approval of such a search.

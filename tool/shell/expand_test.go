@@ -43,9 +43,9 @@ func TestArgumentsThatAreNotPlainAreAskedAbout(t *testing.T) {
 		`x='.\.'; cat $x/secret`,
 		"x=é-oM; sort ${x#??} a",
 		"cd in; cat $PWD/a", "cd /$PWD; cat $PWD/a",
-		"x=/dev/null; x=a >$x", "x=a_-oM; IFS=_ LANG=$(sort $x) true", "x=out_; IFS=_ cat <$x",
+		"x=/dev/null; x=a >$x", "x=a_-oM; IFS=_ LANG=$(sort $x) read l", "x=a_-oM; IFS=_ :; sort $x",
+		`x="1 "; echo >&$x`,
 		"x=echo; until x=touch; do x=echo; done; $x M", "while cd d; false; do cd ..; done; cat z.zip",
-		"x=-oM; if time x=a; then :; fi; sort $x a",
 		`x='a b'; echo ""$x`, "x='a b'; echo $x$", "echo ${y%a}",
 		"x='.?'; echo ${x%a}/*", "x=a; echo ${x:+*}", "x='d/*'; echo ${x%a}",
 		// Patterns.
@@ -71,7 +71,7 @@ func TestPlainArgumentsNeedNoApproval(t *testing.T) {
 		"echo * *.* ?* .[!.]* .??* .a* [a-z]* [post-id] d/e/*/ d//e/* u/* [", "jq .[] a; jq .[-1] a", "ls ~/d/e ~/'a' HEAD~1 stash@{0}~1",
 		`for d in d/e/; do ls $d/*; done`, "x='a  d/e/*'; cat $x", "cd d 2>/dev/null && cat e/a",
 		"cd d 2>&1 && cat e/a 2>&-", "time cat a | wc",
-		`f=a; IFS= read -r l <"$f"; x=$(cat $f) 2>/dev/null`, "while read l; do :; done <a; cat a",
+		`f=a; IFS= read -r l <"$f"; x=$(cat $f) 2>/dev/null`, "while read l; do :; done <a; cat a <d/e/*",
 		"for f in d/e/*; do echo ${f##*/}; done", "echo test[a-b-c] u/a? u/x[[:digit:]]",
 	} {
 		assert.False(t, asks(t, root, command), command)
@@ -92,15 +92,18 @@ func setMayHaveBash3(t *testing.T, may bool) {
 	mayHaveBash3 = may
 }
 
-func TestBracesThatBash3MisreadsRunAloneOnMacOS(t *testing.T) {
+func TestWhatBash3MisreadsRunsAloneOnMacOS(t *testing.T) {
 	root := newRoot(t)
 	for _, isMacOS := range []bool{false, true} {
 		setMayHaveBash3(t, isMacOS)
 		for command, isMisread := range map[string]bool{
-			`echo "$(sort "{1,}-oM" a)"`: true,
-			`echo "$(cat "{a..c}")"`:     true,
-			"cat <(sort {-k,-oM} a)":     true,
-			"x=$(cat {a,b})":             false,
+			`echo "$(sort "{1,}-oM" a)"`:                true,
+			`echo "$(cat "{a..c}")"`:                    true,
+			"cat <(sort {-k,-oM} a)":                    true,
+			"x=a_; IFS=_ read l <$x":                    true,
+			`x=a_; IFS=_ read l <"$x"`:                  false,
+			"x=-oM; if time x=a; then :; fi; sort $x a": true,
+			"x=$(cat {a,b})":                            false,
 
 			`x=a; echo "$(grep "${x},${x}" a | awk '{print $1,$2}')"`: false,
 		} {
@@ -126,11 +129,14 @@ func TestThePathsOfAProcessAreNotThoseOfTheHost(t *testing.T) {
 // On macOS, [a-z] also matches B, which uniq would overwrite.
 func TestARangeIsAskedAboutOnlyWhereLetterCaseCanMakeAWrite(t *testing.T) {
 	root := newRoot(t)
+	setMayHaveBash3(t, true)
 	assert.False(t, asks(t, root, "uniq [a-z]"))
 	require.NoError(t, root.WriteFile("B", nil, 0o644))
 	assert.True(t, asks(t, root, "uniq [a-z]"))
 	assert.False(t, asks(t, root, "ls [a-k]*"))
 	assert.False(t, asks(t, root, "uniq [ab]"))
+	setMayHaveBash3(t, false)
+	assert.False(t, asks(t, root, "uniq [a-z]"))
 }
 
 func TestTheWorkForAWordIsBounded(t *testing.T) {

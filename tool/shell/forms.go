@@ -35,6 +35,7 @@ type form struct {
 
 const (
 	variableName = `([A-Za-z_]\w*|\d)`
+	operand      = `[\w ./:,=*?-]*`
 	rangeEnd     = `(0|[1-9]\d*)` // only bash 4 and later keep leading zeros
 	backquote    = "`"
 )
@@ -60,9 +61,12 @@ var forms = []form{
 	{"text in double quotes", `it's(1)`, doubleQuotes, `[^ \t\n\\"$` + backquote + `]+`, ``},
 
 	{"variable", `$f`, anywhere, `\$(` + variableName + `|[?#@*])`, ``},
-	{"variable in braces", `${f}`, anywhere, `\$\{#?` + variableName + `(\[[0-9@]\])?\}`, ``},
-	{"variable with a default", `${f:-a.txt}`, anywhere, `\$\{` + variableName + `:?[-+][\w ./:,=*?-]*\}`, ``},
-	{"part of a variable", `${f%.go}`, anywhere, `\$\{` + variableName + `(##?|%%?|/)[\w ./:,=*?-]*\}`, ``},
+	{"variable in braces", `${f}`, anywhere, `\$\{` + variableName + `(\[[0-9@]\])?\}`, ``},
+	// An expansion that fails, as ${#f[0]} and ${f/} can, makes bash skip the rest of its line.
+	{"length of a variable", `${#f}`, anywhere, `\$\{#` + variableName + `\}`, ``},
+	{"variable with a default", `${f:-a.txt}`, anywhere, `\$\{` + variableName + `:?[-+]` + operand + `\}`, ``},
+	{"part of a variable", `${f%.go}`, anywhere, `\$\{` + variableName + `(##?|%%?)` + operand + `\}`, ``},
+	{"variable with a replacement", `${f/a/b}`, anywhere, `\$\{` + variableName + `//?[\w .:,*-]` + operand + `\}`, ``},
 	{"lone $ or $$", `$`, anywhere, `\$\$?`, `[ \t\n;|)\]\\/.,:]`},
 	{"lone $ or $$ in double quotes", `$`, doubleQuotes, `\$\$?`, `["'+=^%<>&]`},
 

@@ -24,9 +24,12 @@ func TestOptionsThatAProgramCanReadInAnotherWayAreAskedAbout(t *testing.T) {
 		// A value can count as an option or an operand.
 		`git log -pn "$(echo --output=M)"`, "git log -p --grep --decorate .", "git config --get --file=x user.name",
 		"rg -tgo -t --pre=rm x", "rg --sort --pre=rm x", "unzip -l -- -l a", "unzip -lq- -l a", "grep --context out a",
+		"git config --get other.key user.name", "git config --get=other.key user.name",
+		"git -C d ls-files -ci -X a", // that is the a of the root
 		// unzip opens other names.
 		"unzip -l 'd/ou?'", "unzip -l d/z", "unzip -l d/y", `find d -type f -exec unzip -l {} \;`,
 		"find -name a , -true", // it has no path, and so reads all
+		"find a ')'",
 		// A format can check signatures.
 		`git shortlog --group "format:$(echo %G)?" HEAD`, `git branch --sort "$(echo signature)"`,
 		// Some version of sed finds a w.
@@ -64,6 +67,7 @@ func TestRulesDoNotReachOutOfTheRootOrIntoGit(t *testing.T) {
 		},
 		{"git diff --ext-diff", []string{"--stat -S x -- a"}, nil},
 		{"git diff --src-prefix=a", []string{"-S ../x"}, nil},
+		{"git ls-files", nil, []string{"-ci --exclude-from=out"}},
 		{"git log", []string{"--no-mailmap -n 5 -- a", "--no-mailmap -p -S /a/"}, nil},
 		{"git diff", []string{"--src-prefix=a -S ../x"}, []string{"--src-prefix -S ../secret a"}},
 		{"git blame", []string{"--ignore-rev HEAD a"}, []string{"--con a a", "--src-prefix -- --contents=../secret a", "--contents=out a", "--ignore-revs-file=out a"}},

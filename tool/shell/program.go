@@ -237,8 +237,9 @@ func (a *analysis) invoke(name string, p program, args []arg, first bool) error 
 func (a *analysis) readFiles(v *invocation) error {
 	read, files := a.read, v.plain
 	if v.name == "find" {
-		if slices.ContainsFunc(files, func(x arg) bool { return x.text == "," }) {
-			return errors.New("find can take a comma for an operator or a path")
+		has := func(text string) bool { return slices.ContainsFunc(files, func(x arg) bool { return x.text == text }) }
+		if has(",") || (has(")") && !has("(")) {
+			return errors.New(`find can take "," or ")" for an operator or a path`)
 		}
 		operator := func(x arg) bool { return slices.Contains([]string{"(", ")", "!"}, x.text) }
 		files = slices.DeleteFunc(files, operator)

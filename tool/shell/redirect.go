@@ -27,6 +27,10 @@ func (a *analysis) redirect(r *syntax.Redirect) error {
 	}
 	a.relyOn(args[0])
 	to := args[0].text
+	whole, err := a.value(r.Word)
+	if err != nil || (whole != to && !args[0].pattern) { // with POSIXLY_CORRECT, bash does not split it
+		return a.notFollowed(r)
+	}
 	switch r.Op {
 	case syntax.RdrIn:
 		if strings.HasPrefix(to, "/dev/tcp") || strings.HasPrefix(to, "/dev/udp") {

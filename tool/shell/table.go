@@ -121,7 +121,7 @@ git reflog\ show PROJECT FILE... LOG
 git remote\ get-url PROJECT --all --push TEXT...
 git config       PROJECT -lz --list --show-origin --show-scope --global --local --system --get= --get-all= --get-regexp= --bool --type= SETTING
 git rev-parse    PROJECT FILE... -q --abbrev-ref --absolute-git-dir --all --git-common-dir --git-dir --git-path= --is-bare-repository --is-inside-work-tree --short --show-prefix --show-superproject-working-tree --show-toplevel --symbolic-full-name --verify
-git ls-files     PROJECT FILE... -cdmoistuvz -x= -X@ --cached --deleted --modified --others --ignored --stage --unmerged --exclude= --exclude-standard --error-unmatch --full-name --directory --eol
+git ls-files     PROJECT FILE... -cdmoistuvz -x= --cached --deleted --modified --others --ignored --stage --unmerged --exclude= --exclude-standard --error-unmatch --full-name --directory --eol
 git ls-tree      PROJECT FILE... -drtlz --name-only --name-status --full-name --full-tree --long --abbrev --format=
 git cat-file     PROJECT FILE... -etps --batch-check --batch
 git grep         PROJECT -aceEFGhHiIlLnopPqrvwWz -# -e% -A= -B= -C= -m= --all-match --and --break --cached --color --count --extended-regexp --files-with-matches --fixed-strings --heading --ignore-case --line-number --name-only --no-index --not --only-matching --or --perl-regexp --quiet --show-function --untracked --word-regexp TEXT FILE...

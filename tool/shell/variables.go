@@ -42,19 +42,24 @@ func (a *analysis) assign(name, value string) error {
 	return nil
 }
 
-// usesOwnAssignment reports whether the assignments of a simple command can change what its other
-// words mean. Without a program, bash assigns before it expands a redirection. With one, IFS can
-// already decide how it splits variables in other assignments and in redirections.
+// usesOwnAssignment reports whether the assignments of a simple command can change what other words
+// mean.
 func usesOwnAssignment(s *syntax.Stmt) bool {
 	c, ok := s.Cmd.(*syntax.CallExpr)
 	if !ok {
 		return false
 	}
-	if len(c.Args) == 0 {
+	if len(c.Args) == 0 { // bash then assigns before it expands a redirection
 		return slices.ContainsFunc(s.Redirs, func(r *syntax.Redirect) bool { return !isLiteral(r.Word) })
 	}
-	setsIFS := slices.ContainsFunc(c.Assigns, func(set *syntax.Assign) bool { return set.Name.Value == "IFS" })
-	return setsIFS && hasUnquotedVariable(s)
+	at := slices.IndexFunc(c.Assigns, func(set *syntax.Assign) bool { return set.Name.Value == "IFS" })
+	if at < 0 {
+		return false
+	}
+	// IFS applies to the later assignments, and in bash 3.2 to the redirections. Before some other
+	// builtins than read, it even stays set if the environment has POSIXLY_CORRECT.
+	isOnlyForRead := c.Args[0].Lit() == "read" && at == len(c.Assigns)-1
+	return !isOnlyForRead || (mayHaveBash3 && hasUnquotedVariable(s))
 }
 
 func hasUnquotedVariable(s *syntax.Stmt) bool {
