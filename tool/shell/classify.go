@@ -165,7 +165,9 @@ func (a *analysis) body(cmd syntax.Command) error {
 		if c.Stmt == nil {
 			return nil
 		}
-		if mayHaveBash3 { // after if or "!", it runs the program time, which changes no scope
+		// The program time changes no scope. Bash 3.2 runs it after if or "!", and POSIXLY_CORRECT
+		// makes any bash run it for time -p.
+		if mayHaveBash3 || c.PosixFormat {
 			return a.maybe(func() error { return a.stmt(c.Stmt) })
 		}
 		return a.stmt(c.Stmt)

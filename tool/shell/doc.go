@@ -180,6 +180,8 @@
 //   - Git's settings name no program that writes. Git runs programs from its settings for external
 //     diffs, text conversion, filters and the hook post-index-change. In a partial clone, git also
 //     fetches the objects that it lacks.
+//   - A repository shows only its own files. Git also follows a .git file to another repository, a
+//     tag to the file that it names, and a link that has replaced a tracked directory.
 //   - Other processes do not change links while a command runs, and no link leads into /proc/self.
 //   - Bash has version 4.4 or later, or is the one of macOS. The locale's encoding is ASCII or UTF-8.
 //   - The locale's order of names does not matter. The analysis sorts the matches of a pattern by

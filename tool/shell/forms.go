@@ -66,7 +66,7 @@ var forms = []form{
 	{"length of a variable", `${#f}`, anywhere, `\$\{#` + variableName + `\}`, ``},
 	{"variable with a default", `${f:-a.txt}`, anywhere, `\$\{` + variableName + `:?[-+]` + operand + `\}`, ``},
 	{"part of a variable", `${f%.go}`, anywhere, `\$\{` + variableName + `(##?|%%?)` + operand + `\}`, ``},
-	{"variable with a replacement", `${f/a/b}`, anywhere, `\$\{` + variableName + `//?[\w .:,*-]` + operand + `\}`, ``},
+	{"variable with a replacement", `${f/a/b}`, anywhere, `\$\{` + variableName + `//?[\w .:,=*?-]` + operand + `\}`, ``},
 	{"lone $ or $$", `$`, anywhere, `\$\$?`, `[ \t\n;|)\]\\/.,:]`},
 	{"lone $ or $$ in double quotes", `$`, doubleQuotes, `\$\$?`, `["'+=^%<>&]`},
 

@@ -77,7 +77,7 @@ func TestOrdinaryTextIsTrusted(t *testing.T) {
 		"grep -rn 1 \\\n  --include='*.go' \\\n  src | \\\n wc -l",
 		"echo \"one \\\n two\"; awk '{ print $1,\\\n $2 }' a",
 		`grep -c "e$" {a,a}; grep -e "a$\|b$" -e "[$]" -e "'a$'" -e $'\033\x1b\e' -e 1$ -e $'\t' -e $'^\xef\xbb\xbf' a`,
-		`for f in src/*.go; do echo "${f%.go} ${f##*/} ${f/a/b} ${f// /_} ${x:-no name}" ${#f}; done`,
+		`for f in src/*.go; do echo "${f%.go} ${f##*/} ${f/a/b} ${f// /_} ${f/=/?} ${x:-no name}" ${#f}; done`,
 		`echo "lines: $(wc -l <a) of \"$(echo "(a)")\""`,
 		`{ ls; cat a; } | wc -l; cat b\ c a{,} {1..3} {a..c} {A..C} <<<a`,
 		`git log @{u}..HEAD@{2.days.ago}; find src -type f -exec wc -l {} \;`,

@@ -70,8 +70,8 @@ const (
 )
 
 // anyObject matches operands that can name a file anywhere in the repository, such as :/,
-// HEAD:README.md or a hash.
-var anyObject = regexp.MustCompile(`:|(^|\.\.|\^|-g)[0-9a-fA-F]{4,}($|\.\.|\^)`)
+// HEAD:README.md, HEAD^{tree} or a hash.
+var anyObject = regexp.MustCompile(`:|\^\{tree|(^|\.\.|\^|-g)[0-9a-fA-F]{4,}($|\.\.|\^)`)
 
 // keepsToItsDirectory reports whether a git command shows only branches, commit messages, and
 // files below the working directory or at its paths.

@@ -79,6 +79,8 @@ func TestGitShowsNothingFromOutsideUnasked(t *testing.T) {
 		assert.NotRegexp(t, "SECRET|exit code", show(command), command)
 		assert.False(t, asks(t, root, command), command)
 	}
+	assert.Contains(t, show("git show HEAD^{tree} ."), "top")
+	assert.True(t, asks(t, root, "git show HEAD^{tree} ."))
 	assert.False(t, asks(t, root, "git diff --stat", Allow("git diff")))
 	assert.False(t, asks(t, top, "git -C sub diff; git config --local -l"))
 	assert.True(t, asks(t, top, "git config -l"))

@@ -29,7 +29,7 @@ func TestOptionsThatAProgramCanReadInAnotherWayAreAskedAbout(t *testing.T) {
 		// unzip opens other names.
 		"unzip -l 'd/ou?'", "unzip -l d/z", "unzip -l d/y", `find d -type f -exec unzip -l {} \;`,
 		"find -name a , -true", // it has no path, and so reads all
-		"find a ')'",
+		"find a ')'", "find a ')' '(' -name b ')'",
 		// A format can check signatures.
 		`git shortlog --group "format:$(echo %G)?" HEAD`, `git branch --sort "$(echo signature)"`,
 		// Some version of sed finds a w.
@@ -39,7 +39,7 @@ func TestOptionsThatAProgramCanReadInAnotherWayAreAskedAbout(t *testing.T) {
 		assert.True(t, asks(t, root, command), command)
 	}
 	for _, command := range []string{
-		"set -euo pipefail", "git grep -e --flag", "rg -e --flag --regexp -x", "git branch --sort -committerdate",
+		"set -euo pipefail", "git config --get --global user.name", "git grep -e --flag", "rg -e --flag --regexp -x", "git branch --sort -committerdate",
 		`git log --grep "fix $x"`, "grep -C 3 --context=3 x a", "awk -F - 1 a", "unzip -l a",
 		"sed --expression=1d a", `sed 's/[][]//; s/[^]]*//; s/[^/[:space:]]//; s|[|]|[|; y/ab/AB/' a`,
 	} {

@@ -18,8 +18,10 @@ func (a *analysis) run(name string, args []arg) error {
 		builtin = a.cd
 	case name == "read":
 		builtin = a.readLine
-	case short == "test", short == "[":
+	case short == "test":
 		builtin = a.test
+	case short == "[":
+		builtin = a.bracket
 	case name == "set" && isHarmlessSet(args):
 		builtin = func([]arg) error { return nil }
 	default:
@@ -237,8 +239,10 @@ func (a *analysis) invoke(name string, p program, args []arg, first bool) error 
 func (a *analysis) readFiles(v *invocation) error {
 	read, files := a.read, v.plain
 	if v.name == "find" {
-		has := func(text string) bool { return slices.ContainsFunc(files, func(x arg) bool { return x.text == text }) }
-		if has(",") || (has(")") && !has("(")) {
+		index := func(text string) int { return slices.IndexFunc(files, func(x arg) bool { return x.text == text }) }
+		opens, closes := index("("), index(")")
+		closesFirst := closes >= 0 && (opens < 0 || closes < opens)
+		if index(",") >= 0 || closesFirst {
 			return errors.New(`find can take "," or ")" for an operator or a path`)
 		}
 		operator := func(x arg) bool { return slices.Contains([]string{"(", ")", "!"}, x.text) }
@@ -297,11 +301,16 @@ func (v *invocation) next() arg {
 	return x
 }
 
-// test follows a condition. Some of its operators make bash evaluate text, which can contain commands.
-func (a *analysis) test(args []arg) error {
+// bracket follows a condition in brackets.
+func (a *analysis) bracket(args []arg) error {
 	if n := len(args); n > 0 && args[n-1].text == "]" {
 		args = args[:n-1]
 	}
+	return a.test(args)
+}
+
+// test follows a condition. Some of its operators make bash evaluate text, which can contain commands.
+func (a *analysis) test(args []arg) error {
 	if len(args) > 0 && args[0].text == "!" {
 		args = args[1:]
 	}

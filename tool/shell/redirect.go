@@ -28,7 +28,7 @@ func (a *analysis) redirect(r *syntax.Redirect) error {
 	a.relyOn(args[0])
 	to := args[0].text
 	whole, err := a.value(r.Word)
-	if err != nil || (whole != to && !args[0].pattern) { // with POSIXLY_CORRECT, bash does not split it
+	if err != nil || whole != to { // with POSIXLY_CORRECT, bash neither splits nor matches it
 		return a.notFollowed(r)
 	}
 	switch r.Op {

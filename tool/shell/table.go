@@ -119,7 +119,7 @@ git worktree\ list PROJECT -v -z --porcelain
 git reflog       PROJECT LOG
 git reflog\ show PROJECT FILE... LOG
 git remote\ get-url PROJECT --all --push TEXT...
-git config       PROJECT -lz --list --show-origin --show-scope --global --local --system --get= --get-all= --get-regexp= --bool --type= SETTING
+git config       PROJECT -lz --list --show-origin --show-scope --global --local --system --get --get-all --get-regexp= --bool --type= SETTING
 git rev-parse    PROJECT FILE... -q --abbrev-ref --absolute-git-dir --all --git-common-dir --git-dir --git-path= --is-bare-repository --is-inside-work-tree --short --show-prefix --show-superproject-working-tree --show-toplevel --symbolic-full-name --verify
 git ls-files     PROJECT FILE... -cdmoistuvz -x= --cached --deleted --modified --others --ignored --stage --unmerged --exclude= --exclude-standard --error-unmatch --full-name --directory --eol
 git ls-tree      PROJECT FILE... -drtlz --name-only --name-status --full-name --full-tree --long --abbrev --format=

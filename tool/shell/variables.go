@@ -58,7 +58,8 @@ func usesOwnAssignment(s *syntax.Stmt) bool {
 	}
 	// IFS applies to the later assignments, and in bash 3.2 to the redirections. Before some other
 	// builtins than read, it even stays set if the environment has POSIXLY_CORRECT.
-	isOnlyForRead := c.Args[0].Lit() == "read" && at == len(c.Assigns)-1
+	expands := func(set *syntax.Assign) bool { return set.Value != nil && !isLiteral(set.Value) }
+	isOnlyForRead := c.Args[0].Lit() == "read" && !slices.ContainsFunc(c.Assigns[at+1:], expands)
 	return !isOnlyForRead || (mayHaveBash3 && hasUnquotedVariable(s))
 }
 
