@@ -53,9 +53,7 @@ var publicSetting = regexp.MustCompile(
 
 // readsPublicSetting reports whether git config asks for one such setting.
 func readsPublicSetting(v *invocation) bool {
-	isOption := func(x arg) bool { return strings.HasPrefix(x.text, "-") && !strings.Contains(x.text, "=") }
-	names := slices.DeleteFunc(slices.Clone(v.all), isOption) // a second one is a pattern for the value
-	return len(names) == 1 && publicSetting.MatchString(names[0].text) &&
+	return len(v.all) > 0 && publicSetting.MatchString(v.all[len(v.all)-1].text) &&
 		v.usesOnly("--get --global --local --system --bool")
 }
 

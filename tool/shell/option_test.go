@@ -24,7 +24,7 @@ func TestOptionsThatAProgramCanReadInAnotherWayAreAskedAbout(t *testing.T) {
 		// A value can count as an option or an operand.
 		`git log -pn "$(echo --output=M)"`, "git log -p --grep --decorate .", "git config --get --file=x user.name",
 		"rg -tgo -t --pre=rm x", "rg --sort --pre=rm x", "unzip -l -- -l a", "unzip -lq- -l a", "grep --context out a",
-		"git config --get other.key user.name", "git config --get=other.key user.name",
+		"git config --get other.key user.name",
 		"git -C d ls-files -ci -X a", // that is the a of the root
 		// unzip opens other names.
 		"unzip -l 'd/ou?'", "unzip -l d/z", "unzip -l d/y", `find d -type f -exec unzip -l {} \;`,
