@@ -4,7 +4,7 @@ go 1.26.1
 
 require (
 	github.com/cenkalti/backoff/v5 v5.0.3
-	github.com/keywave-go/keywave v0.0.0-20261231161741-f6df1b5424ac
+	github.com/keywave-go/keywave v0.0.0-20261231162838-8bd415132297
 )
 
 require (
