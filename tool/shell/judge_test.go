@@ -153,7 +153,7 @@ const showArguments = `
 
 func TestBashJudgesThePredictedArguments(t *testing.T) {
 	root := newOddRoot(t)
-	t.Setenv("HOME", filepath.Join(root.Name(), "d"))
+	t.Setenv("HOME", bashPath(root.Name())+"/d") // on Windows, bash would respell another form as /tmp
 	bash := judgeWith(t)
 	drawn, judged, matched := 0, 0, 0
 	rapid.Check(t, func(t *rapid.T) {
