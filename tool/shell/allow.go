@@ -37,7 +37,8 @@ import (
 // Paths are checked once, before the command starts, so the check does not see what an allowed
 // program does to files and links. With a rule for mv, "mv link a; cat a" can read outside the
 // root, and rm and git checkout can have such effects too. With a rule for "git config", a model can
-// name a program in git's settings, which git's reads then run.
+// name a program in git's settings, which git's reads then run. The rule "git" alone trusts all that
+// follows a global option other than -C and --no-pager, as in "git -P diff --output=FILE".
 //
 // No rule applies to a command that sets or uses a variable other than $?, has a substitution,
 // or redirects to or from a file other than /dev/null. A rule whose program is a relative path,

@@ -180,15 +180,19 @@
 //   - Git's settings name no program that writes. Git runs programs from its settings for external
 //     diffs, text conversion, filters and the hook post-index-change. In a partial clone, git also
 //     fetches the objects that it lacks.
-//   - A repository shows only its own files. Git also follows a .git file to another repository, a
-//     tag to the file that it names, and a link that has replaced a tracked directory.
+//   - Nothing in the root leads git to other files. Without a question, git follows a .git file to
+//     another repository, a tag to the file that it names, and a link in place of a tracked directory.
 //   - Other processes do not change links while a command runs, and no link leads into /proc/self.
 //   - Bash has version 4.4 or later, or is the one of macOS. The locale's encoding is ASCII or UTF-8.
-//   - The locale's order of names does not matter. The analysis sorts the matches of a pattern by
-//     their bytes, and bash by the locale, so "sed *" can get another name as its script.
-//   - A range such as [a-z] matches no capitals, although it does in most locales before bash 5.0.
-//     Only on macOS does the analysis ask if that can make a command write, as it can "uniq [a-z]".
-//     Nowhere does it check a link that only such a bash matches.
+//
+// The analysis also has these gaps:
+//
+//   - It sorts the matches of a pattern by their bytes, but bash sorts them by the locale. So
+//     "sed *" can take another name for its script than the one that was checked.
+//   - Before bash 5.0, [a-z] also matches capitals in most locales, and the analysis does not check
+//     those further matches. So "cat [a-z]" can follow a link out of the root, and "uniq [a-z]" can
+//     overwrite a file. On macOS, commands of the second kind get a question.
+//   - With TZ=/path before it, a command reads that file as a time zone, even outside the root.
 //
 // A search through a directory can follow links that lead out of the root, if its options say so.
 // [Policy] asks for approval of such a search.
