@@ -275,8 +275,11 @@ func TestH5AResultEndsTheTurn(t *testing.T) {
 func TestH6TheLimitIsReadOnceForEachStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var running, most atomic.Int64
+		var raising sync.Mutex // keeps a body that saw a lower count from overwriting a higher one
 		work := free(t, "work", func(ctx context.Context) (string, error) {
+			raising.Lock()
 			most.Store(max(most.Load(), running.Add(1)))
+			raising.Unlock()
 			defer running.Add(-1)
 			return takes(time.Minute)(ctx)
 		})

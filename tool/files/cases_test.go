@@ -30,12 +30,12 @@ func TestCase_lost_update_1(t *testing.T) {
 	for name, admission := range admissions {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, "p.md = A B C D E F")
-			var inside, most atomic.Int32
+			var inside atomic.Int32
 			slow, err := tool.New(tool.Spec[editArgs, string]{
 				Name:     "edit",
 				Classify: func(in editArgs) (plan.Call, error) { return w.root.Writes(in.Path) },
 				Run: func(_ context.Context, in editArgs) (string, error) {
-					most.Store(max(most.Load(), inside.Add(1)))
+					assert.EqualValues(t, 1, inside.Add(1), "edits that run at once")
 					defer inside.Add(-1)
 					data, err := w.root.ReadFile(in.Path)
 					<-time.After(5 * time.Millisecond)
@@ -51,7 +51,6 @@ func TestCase_lost_update_1(t *testing.T) {
 			assert.Equal(t, [][]int{{0}, {1}, {2}, {3}, {4}, {5}}, w.waves(calls...))
 			synctest.Test(t, func(t *testing.T) { w.run(calls, exec.Admit(admission)) })
 			assert.Equal(t, "A1 B1 C1 D1 E1 F1", w.text("p.md"))
-			assert.EqualValues(t, 1, most.Load())
 		})
 	}
 }
