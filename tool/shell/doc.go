@@ -181,7 +181,8 @@
 //     diffs, text conversion, filters and the hook post-index-change. In a partial clone, git also
 //     fetches the objects that it lacks.
 //   - Nothing in the root leads git to other files. Without a question, git follows a .git file to
-//     another repository, a tag to the file that it names, and a link in place of a tracked directory.
+//     another repository, a link in place of a tracked directory, and a tag or other ref to the file
+//     or tree that it names. During a merge, AUTO_MERGE names the tree of the whole repository.
 //   - Other processes do not change links while a command runs, and no link leads into /proc/self.
 //   - Bash has version 4.4 or later, or is the one of macOS. The locale's encoding is ASCII or UTF-8.
 //

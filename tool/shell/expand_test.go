@@ -22,7 +22,7 @@ func newRootWithLinks(t *testing.T) *keys.Root {
 		require.NoError(t, top.MkdirAll(filepath.Dir(name), 0o755))
 		require.NoError(t, top.WriteFile(name, nil, 0o644))
 	}
-	for _, name := range []string{"out", "d/out", "d/z.zip", "d/y.ZIP", "[id]/out", "u/é", "d/-i", "d/]"} {
+	for _, name := range []string{"out", "d/out", "d/z.zip", "d/y.ZIP", "[id]/out", "u/é", "d/-i", "d/]", "d/[e]"} {
 		require.NoError(t, top.Symlink(filepath.Join(top.Name(), "secret"), "root/"+name))
 	}
 	require.NoError(t, top.Symlink("d/e", "root/in"))
@@ -44,7 +44,7 @@ func TestArgumentsThatAreNotPlainAreAskedAbout(t *testing.T) {
 		"x=é-oM; sort ${x#??} a",
 		"cd in; cat $PWD/a", "cd /$PWD; cat $PWD/a",
 		"x=/dev/null; x=a >$x", "x=a_-oM; IFS=_ LANG=$(sort $x) read l", "x=a_-oM; IFS=_ :; sort $x",
-		`x="1 "; echo >&$x`, "cat <d/e/[a]", "x=-oM; time -p x=a; sort $x a", "cd d && test -s ]",
+		`x="1 "; echo >&$x`, "x=-oM; time -p x=a; sort $x a", "cd d && test -s ]",
 		"x=echo; until x=touch; do x=echo; done; $x M", "while cd d; false; do cd ..; done; cat z.zip",
 		`x='a b'; echo ""$x`, "x='a b'; echo $x$", "echo ${y%a}",
 		"x='.?'; echo ${x%a}/*", "x=a; echo ${x:+*}", "x='d/*'; echo ${x%a}",
@@ -59,6 +59,7 @@ func TestArgumentsThatAreNotPlainAreAskedAbout(t *testing.T) {
 		"uniq a 9999999999>/dev/null", "ls >&9999999999",
 		": | time x=d/program",
 		"diff -N /dev/stdin u/none <d",
+		"cat <d/ou[t]", "cat <d/[e]", "echo >/dev/nul[l]",
 	} {
 		assert.True(t, asks(t, root, command), command)
 	}
@@ -72,10 +73,15 @@ func TestPlainArgumentsNeedNoApproval(t *testing.T) {
 		`for d in d/e/; do ls $d/*; done`, "x='a  d/e/*'; cat $x", "cd d 2>/dev/null && cat e/a",
 		"cd d 2>&1 && cat e/a 2>&-", "time cat a | wc",
 		`f=a; IFS= read -r l <"$f"; x=$(cat $f) 2>/dev/null`, "while read l; do :; done <a; cat <d/e/[b]; IFS= LC_ALL=C read l",
+		"wc -l <d/e/*", "while read -r l; do :; done <d/e/[a]",
 		"for f in d/e/*; do echo ${f##*/}; done", "echo test[a-b-c] u/a? u/x[[:digit:]]",
 	} {
 		assert.False(t, asks(t, root, command), command)
 	}
+}
+
+func TestAPatternWithBracesIsNotFollowedInARedirection(t *testing.T) {
+	assert.True(t, asks(t, newRootWithLinks(t), "cat <d/e/[{a..a}]"))
 }
 
 func TestWithoutHomeOnlyBashKnowsTheTilde(t *testing.T) {

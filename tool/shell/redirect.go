@@ -28,15 +28,22 @@ func (a *analysis) redirect(r *syntax.Redirect) error {
 	a.relyOn(args[0])
 	to := args[0].text
 	whole, err := a.value(r.Word)
-	if err != nil || whole != to { // with POSIXLY_CORRECT, bash neither splits nor matches it
+	if err != nil {
 		return a.notFollowed(r)
+	}
+	// With POSIXLY_CORRECT, bash neither splits nor matches the word, so an input is checked under
+	// both names. POSIX has no braces, and does not say what becomes of a word with them.
+	if whole != to {
+		if r.Op != syntax.RdrIn || strings.Contains(whole, "{") {
+			return a.notFollowed(r)
+		}
+		if err := a.readInput(whole); err != nil {
+			return err
+		}
 	}
 	switch r.Op {
 	case syntax.RdrIn:
-		if strings.HasPrefix(to, "/dev/tcp") || strings.HasPrefix(to, "/dev/udp") {
-			return errors.New("it opens a connection")
-		}
-		return a.readEntries(args[0]) // diff can open a directory again, as /dev/stdin
+		return a.readInput(to)
 	case syntax.RdrOut, syntax.AppOut, syntax.RdrClob, syntax.RdrAll, syntax.AppAll:
 		if to == "/dev/null" {
 			return nil
@@ -51,6 +58,14 @@ func (a *analysis) redirect(r *syntax.Redirect) error {
 		}
 	}
 	return fmt.Errorf("it writes %s", to)
+}
+
+// readInput claims the file that a redirection opens for reading.
+func (a *analysis) readInput(name string) error {
+	if strings.HasPrefix(name, "/dev/tcp") || strings.HasPrefix(name, "/dev/udp") {
+		return errors.New("it opens a connection")
+	}
+	return a.readEntries(arg{text: name, known: true}) // diff can open a directory again, as /dev/stdin
 }
 
 // canFail reports whether a redirection can fail. 2>&1 cannot, because a command that closes its
