@@ -22,7 +22,7 @@ func newRootWithLinks(t *testing.T) *keys.Root {
 		require.NoError(t, top.MkdirAll(filepath.Dir(name), 0o755))
 		require.NoError(t, top.WriteFile(name, nil, 0o644))
 	}
-	for _, name := range []string{"out", "d/out", "d/z.zip", "d/y.ZIP", "[id]/out", "u/é", "d/-i", "d/]", "d/[e]"} {
+	for _, name := range []string{"out", "d/out", "d/z.zip", "d/y.ZIP", "[id]/out", "u/é", "d/-i", "d/]", "d/[e]", "d/e "} {
 		require.NoError(t, top.Symlink(filepath.Join(top.Name(), "secret"), "root/"+name))
 	}
 	require.NoError(t, top.Symlink("d/e", "root/in"))
@@ -59,7 +59,7 @@ func TestArgumentsThatAreNotPlainAreAskedAbout(t *testing.T) {
 		"uniq a 9999999999>/dev/null", "ls >&9999999999",
 		": | time x=d/program",
 		"diff -N /dev/stdin u/none <d",
-		"cat <d/ou[t]", "cat <d/[e]", "echo >/dev/nul[l]",
+		"cat <d/ou[t]", "cat <d/[e]", "x='d/e '; cat <$x",
 	} {
 		assert.True(t, asks(t, root, command), command)
 	}
@@ -73,7 +73,7 @@ func TestPlainArgumentsNeedNoApproval(t *testing.T) {
 		`for d in d/e/; do ls $d/*; done`, "x='a  d/e/*'; cat $x", "cd d 2>/dev/null && cat e/a",
 		"cd d 2>&1 && cat e/a 2>&-", "time cat a | wc",
 		`f=a; IFS= read -r l <"$f"; x=$(cat $f) 2>/dev/null`, "while read l; do :; done <a; cat <d/e/[b]; IFS= LC_ALL=C read l",
-		"wc -l <d/e/*", "while read -r l; do :; done <d/e/[a]",
+		"wc -l <d/e/*", "while read -r l; do :; done <d/e/[a]", "x='a '; cat <$x",
 		"for f in d/e/*; do echo ${f##*/}; done", "echo test[a-b-c] u/a? u/x[[:digit:]]",
 	} {
 		assert.False(t, asks(t, root, command), command)
