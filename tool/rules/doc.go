@@ -35,6 +35,9 @@
 // If the arguments of a call do not say what its rule asks for, [Rules.Classify] returns an error,
 // and package tool runs the call alone. A guard claims what [Rules.Widest] returns instead.
 //
+// An argument does not fit if it is a text that is itself a JSON list, object or null, such as
+// "[1, 2]". Some tools decode that text, and others take it as it is.
+//
 // A patch claims the files in its headers "*** Add File:", "*** Update File:", "*** Delete File:"
 // and "*** Move to:". They can be indented, if at least one is not. The patch does not fit if any
 // other line begins with *** and has a colon, except for "*** Environment ID:".

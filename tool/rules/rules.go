@@ -197,12 +197,18 @@ func (u Use) claims(access plan.Access, args any, paths Paths) ([]plan.Claim, er
 // With numbers set, whole numbers count as texts.
 func texts(args any, names string, numbers bool) (found []string, err error) {
 	if text, ok := args.(string); ok { // some tools take a text, not an object
+		if names != "" && holdsJSON(text) {
+			return nil, errors.New("the arguments are JSON within a text")
+		}
 		return []string{text}, nil
 	}
 	members, _ := args.(map[string]any)
 	for name := range strings.SplitSeq(names, "|") {
 		if inOtherCase(members, name, strings.Split(names, "|")...) {
 			return nil, fmt.Errorf("the argument %s is spelled in another letter case", name)
+		}
+		if text, ok := members[name].(string); ok && holdsJSON(text) {
+			return nil, fmt.Errorf("the argument %s is JSON within a text", name)
 		}
 		values, isList := members[name].([]any)
 		if !isList && members[name] != nil && members[name] != "" {
@@ -220,6 +226,16 @@ func texts(args any, names string, numbers bool) (found []string, err error) {
 		}
 	}
 	return found, nil
+}
+
+// holdsJSON reports whether a text is a list, an object or null in JSON. Python's MCP SDK decodes
+// such an argument unless its type is str, so only the tool knows what it names.
+func holdsJSON(text string) bool {
+	text = strings.TrimSpace(text)
+	if strings.HasPrefix(text, "[") || strings.HasPrefix(text, "{") {
+		return json.Valid([]byte(text))
+	}
+	return text == "null"
 }
 
 // inOtherCase reports whether an argument that is not among the known ones differs from name only

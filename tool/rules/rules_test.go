@@ -72,6 +72,15 @@ func TestRules(t *testing.T) {
 		{"get_out_now", `{}`, "exclusive"},
 		{"other", `{}`, "write server/..."},
 
+		{"task", `{"id": "[1, 2]"}`, "the argument id is JSON within a text"},
+		{"grep", `{"path": "a", "paths": " [\"b\"]\n"}`, "the argument paths is JSON within a text"},
+		{"grep", `{"path": "null"}`, "the argument path is JSON within a text"},
+		{"edit", `{"path": "{}"}`, "the argument path is JSON within a text"},
+		{"edit", `"{\"path\": \"a\"}"`, "the arguments are JSON within a text"},
+		{"tasks", `"{}"`, "read task/..."},
+		{"edit", `{"path": "[id].tsx", "text": "[1]"}`, "write file/w/[id].tsx/..."},
+		{"task", `{"id": ["[1]", "null"]}`, "write task/[1], write task/null"},
+
 		{"edit", `{}`, "the argument path is missing"},
 		{"edit", `{"path": 7}`, "the argument path is not a text"},
 		{"grep", `{"paths": ["a", null]}`, "the argument paths is not a text"},
