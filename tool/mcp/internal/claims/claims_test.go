@@ -82,6 +82,7 @@ func TestClientsOfOneServerHaveOneKey(t *testing.T) {
 
 func TestKeysAreThoseOfEarlierReleases(t *testing.T) {
 	assert.Equal(t, "server/cde79a5e22b62463", open(t, Config{Command: []string{"server", "--flag"}}).Key)
+	assert.Equal(t, "server/"+digest([]string{"server", "--root=."}), open(t, Config{Command: []string{"server", "--root=."}}).Key)
 	assert.Equal(t, "server/d0507cb4bacc3dea", open(t, Config{URL: "https://example.com/mcp"}).Key)
 }
 
@@ -212,4 +213,22 @@ func TestASubAgentOfAServerHoldsItsClaims(t *testing.T) {
 		assert.False(t, plan.Conflict(class.Call, classOf(server, "edit_file", "b")))
 		assert.False(t, review.OnlyReads || class.OnlyReads, "it would need no approval")
 	}
+}
+
+func TestARelativePathIsClaimedInTheDirectoryOfAFlag(t *testing.T) {
+	home := t.TempDir()
+	notes, work := filepath.Join(home, "a=b"), filepath.Join(home, "work")
+	require.NoError(t, os.Mkdir(notes, 0o700))
+	require.NoError(t, os.Mkdir(work, 0o700))
+	conflicts := func(command ...string) bool {
+		s := open(t, Config{Command: command, Dir: work, Home: home, Rules: rules.Rules{"put": rules.WritesPath("path")}})
+		return plan.Conflict(classOf(s, "put", "a"), classOf(s, "put", filepath.Join(notes, "a")))
+	}
+	for word, want := range map[string]bool{
+		"--root=" + notes: true, "-r=" + notes: true, "--root=~/a=b": true, "--root=../a=b": true,
+		"--port=3000": false, "--root=": false, "CACHE=" + notes: false,
+	} {
+		assert.Equal(t, want, conflicts("server", word), word)
+	}
+	assert.False(t, conflicts("npx", "--cache="+notes, "@modelcontextprotocol/server-filesystem", work))
 }

@@ -44,11 +44,7 @@ func (s *Server) findDirectories() {
 	}
 	words := s.resolvedCommand()
 	for i := 1; i < len(words); i++ {
-		dir := words[i]
-		if !filepath.IsAbs(dir) {
-			dir = filepath.Join(c.Dir, dir)
-		}
-		isDir := d.add(dir)
+		isDir := d.add(s.absolute(words[i]))
 		if isDir && d.needsOne && isFilesystem(Shipped(words[:i])) {
 			break // its relative paths start in the first one
 		}
@@ -57,10 +53,31 @@ func (s *Server) findDirectories() {
 	onlyGiven := isFilesystem(Shipped(words)) || isFilesystem(c.Rules) && len(d.bases) == 0
 	if !onlyGiven {
 		d.add(c.Dir)
+		s.addFlagDirectories()
 		return
 	}
 	d.fallback = []string{c.Dir}
 	d.fallbackIsGuess = len(words) > 1 // a directory can be hidden in an argument, as with sh -c
+}
+
+// addFlagDirectories adds the directories in arguments such as --root=DIR. The filesystem server
+// has no such flags, so in its command they belong to a launcher, as --cache=DIR does to npx.
+func (s *Server) addFlagDirectories() {
+	for _, word := range s.config.Command {
+		flag, value, hasValue := strings.Cut(word, "=")
+		if hasValue && strings.HasPrefix(flag, "-") {
+			dir := s.expandHome(value)
+			s.dirs.add(s.absolute(dir))
+		}
+	}
+}
+
+// absolute resolves a path in the command against the directory where the server starts.
+func (s *Server) absolute(path string) string {
+	if filepath.IsAbs(path) {
+		return path
+	}
+	return filepath.Join(s.config.Dir, path)
 }
 
 // AddRoot learns a root of the client. Earlier directories stay, because only the server knows when
