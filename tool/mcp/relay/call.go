@@ -17,6 +17,7 @@ import (
 type call struct {
 	name          string
 	tool          claims.Tool
+	isOrdered     bool // see [claims.Tool.OrderWord]
 	arguments     []byte
 	progressToken string // is set when the client has been told of a wait
 	progress      order.ProgressFilter
@@ -28,19 +29,31 @@ type call struct {
 	cancel    context.CancelFunc
 }
 
+// classForOthers returns what the call holds against other clients.
+func (c *call) classForOthers() plan.Call { return c.tool.Classify(c.arguments).Call }
+
+// classInQueue returns what orders the call among those of its own client.
+func (c *call) classInQueue() plan.Call {
+	class := c.classForOthers()
+	if c.isOrdered {
+		return c.tool.Ordered(class)
+	}
+	return class
+}
+
 // startCall gives a call its place, and sends it when that is due. The caller holds r.mu.
 func (r *relay) startCall(q *request, m link.Message) {
 	ctx, cancel := context.WithCancel(context.Background())
 	c := &call{name: link.Member[string](m.Params, "name"), arguments: link.Raw(m.Params, "arguments")}
 	c.open, c.cancel = ctx, cancel
 	c.tool = r.claims.Tool(c.name, r.hints[c.name])
+	c.isOrdered = c.tool.OrderWord() != ""
 	for _, response := range link.Member[map[string]jsontext.Value](m.Params, "inputResponses") {
 		r.addRoots(response)
 	}
 	c.ticket, c.isRepeat = r.takeKeptPlace(c, m.Params)
 	if !c.isRepeat {
-		classify := func() plan.Call { return c.tool.Classify(c.arguments).Call }
-		c.ticket = r.queue.Reserve(order.Call{Tool: c.name, Immediate: c.tool.Rule.Immediate, Classify: classify})
+		c.ticket = r.queue.Reserve(order.Call{Tool: c.name, Immediate: c.tool.Rule.Immediate, Classify: c.classInQueue})
 	}
 	q.call, q.size = c, len(m.Line)
 	r.waiting += q.size
@@ -80,11 +93,15 @@ func (r *relay) enter(ctx context.Context, q *request, m link.Message) error {
 	if c.isRepeat {
 		return c.ticket.Reclaim(ctx)
 	}
-	return c.ticket.Enter(ctx, order.Hold{
+	hold := order.Hold{
 		Domain: r.domain, Arguments: c.arguments,
 		By:    exec.Caller{Lane: "keywave mcp", Call: c.ticket.Index()},
 		Waits: func(text string) { r.tellWait(q, m, text) },
-	})
+	}
+	if c.isOrdered { // for other calls, the queue can reuse the class that it has
+		hold.Claims = c.classForOthers
+	}
+	return c.ticket.Enter(ctx, hold)
 }
 
 // tellWait says what a call waits for, if the client has asked for progress.

@@ -61,6 +61,9 @@ func explainTool(t claims.Tool, listed link.Tool) Explanation {
 		return Explanation{listed.Name, describe(t.Rule), "your rule" + unknownArguments(t.Rule, listed)}
 	case t.Source == claims.ShippedRule:
 		return Explanation{listed.Name, describe(t.Rule), "shipped rule" + unknownArguments(t.Rule, listed)}
+	case t.OrderWord() != "":
+		why := fmt.Sprintf("readOnlyHint, but %q in its name", t.OrderWord())
+		return Explanation{listed.Name, "keeps its place among reads", why}
 	case t.OnlyReads:
 		return Explanation{listed.Name, "overlaps other reads", "readOnlyHint"}
 	}

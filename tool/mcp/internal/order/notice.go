@@ -77,6 +77,9 @@ func describe(w exec.Wait, earlierTool string) string {
 	if claims.IsWholeServer(w.Call.Mine) || claims.IsWholeServer(w.Call.Other) {
 		w.Call = plan.Blocker{Call: w.Call.Call, Reason: plan.ByExclusive}
 	}
+	if claims.IsOnServer(w.Call.Other) {
+		w.Call = plan.Blocker{Call: w.Call.Call, Reason: plan.ByOrder}
+	}
 	if w.For == exec.WaitCall && earlierTool != "" {
 		return fmt.Sprintf("%v: %s", w, earlierTool)
 	}
