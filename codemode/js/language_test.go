@@ -41,6 +41,7 @@ func TestDateIsOtherwiseTheStandardOne(t *testing.T) {
 		`return [new Date(undefined), new Date("\n"), Date.parse()].map(isNaN)`:             `[true,true,true]`,
 		`const d = new Date("2024", "2", "5"); return [d.getMonth(), d.getDate()]`:          `[2,5]`,
 		`Object.prototype.get = () => 0; return Date.UTC(1970)`:                             `0`,
+		`try { return new Date.parse("2024") } catch (e) { return e.name }`:                 `"TypeError"`,
 		`Date.now = () => 7; return Date.now()`:                                             `7`,
 	} {
 		assert.Equal(t, want, returned(t, source), source)

@@ -54,7 +54,9 @@
       return construct(target, isText ? [args[0].trim()] : args, newTarget);
     },
   });
-  hide(Date, "parse", function parse(text) { return parseDate(`${text}`.trim()); });
+  // Unlike a function expression, a method cannot be called with new.
+  const trimming = { parse(text) { return parseDate(`${text}`.trim()); } };
+  hide(Date, "parse", trimming.parse);
   hide(Date.prototype, "constructor", TrimmingDate);
   hide(globalThis, "Date", TrimmingDate);
 
