@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat b4b635b058c2a83cb74368f40caf726281178c71 $(MODULES)
+	.ci/compat d3fbcd9526a3b63282781028dd0d6bf9774e86f1 $(MODULES)
