@@ -206,7 +206,7 @@ func (a *answer) addRefusedCall(err error) bool {
 			return false
 		}
 		// This is no JSON, so the call cannot run.
-		p.Function.Name, p.Function.Arguments = name[1], text("refused by the server: "+wrote)
+		p.Function.Name, p.Function.Arguments = name[1], argumentText("refused by the server: "+wrote)
 	}
 	a.addPiece(a.newCall(), p)
 	a.reason = "tool_calls"

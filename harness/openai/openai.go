@@ -20,6 +20,10 @@
 // A copy counts as a repeat by the model instead if it comes in the same way as the first, or if
 // another call with that ID has no copy.
 //
+// Some gateways cut a stream between the two UTF-16 halves of an emoji. In the arguments of a call,
+// the halves are joined, and the call does not run if one is missing. In the model's text and
+// reasoning, each half becomes U+FFFD.
+//
 // Programs that OpenAI hosts (programmatic tool calling) are not supported. Results do not name the
 // caller of their call, and a response that has only a program_output counts as an empty answer.
 //

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+
+	"github.com/keywave-go/keywave/harness/internal/halves"
 )
 
 // A piece is a part of a call, or a whole one. Servers label pieces with an index, an id, or both,
@@ -15,10 +17,22 @@ type piece struct {
 	Type     string
 	Function struct {
 		Name      string
-		Arguments text
+		Arguments argumentText
 	}
 	Extra  json.RawMessage `json:"extra_content"`
 	Fields json.RawMessage `json:"provider_specific_fields"`
+}
+
+// An argumentText is a [text] that can begin or end in the middle of a character.
+type argumentText text
+
+func (t *argumentText) UnmarshalJSON(data []byte) error {
+	withHalves, isCut := halves.Unquote(data)
+	if !isCut {
+		return (*text)(t).UnmarshalJSON(data)
+	}
+	*t = argumentText(withHalves)
+	return nil
 }
 
 func (p piece) size() int {

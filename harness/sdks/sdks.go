@@ -35,6 +35,9 @@
 //     next response. If anything but results follows it, such as an image or the user's next message
 //     after a cancel, remove that call from the history. Module harness/kwanthropic/v2 does that
 //     by itself.
+//   - Some gateways cut streamed arguments between the two UTF-16 halves of an emoji. The SDKs for
+//     Anthropic and for chat completions then make U+FFFD of each half, and the call runs with that
+//     text. Behind such a gateway, use harness/openai or harness/kwanthropic/v2, which join them.
 //   - If several conversations use the same data, add exec.In with a common domain to runCalls.
 //
 // The loops do not support programs that OpenAI hosts, for the reasons given in harness/openai.

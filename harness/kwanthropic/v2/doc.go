@@ -19,6 +19,10 @@
 // and size. It can continue a conversation that began with another provider, or with version 1 of
 // this package.
 //
+// Some gateways cut a stream between the two UTF-16 halves of an emoji. In the arguments of a call,
+// the halves are joined, and the call does not run if one is missing. In text and thinking, each
+// half becomes U+FFFD.
+//
 // This package is a module of its own, so that only its users depend on the SDK. It is tested with
 // the real SDK against mocks that follow Anthropic's documentation. No live provider was asked.
 //

@@ -12,6 +12,7 @@ import (
 
 	"github.com/anthropics/anthropic-sdk-go/v2"
 
+	"github.com/keywave-go/keywave/harness/internal/halves"
 	"github.com/keywave-go/keywave/tool"
 )
 
@@ -95,6 +96,10 @@ func (p *part) add(event anthropic.MessageStreamEventUnion) error {
 			p.malformed[b.ID] = string(b.Input)
 		}
 	}
+	withHalves, isCut := halves.Unquote([]byte(event.Delta.JSON.PartialJSON.Raw()))
+	if isCut {
+		event.Delta.PartialJSON = withHalves
+	}
 	return p.Accumulate(event)
 }
 
@@ -129,10 +134,20 @@ func (p *part) contentToReturn() (content []anthropic.ContentBlockParamUnion) {
 		isBlank := b.Type == "text" && strings.TrimSpace(b.Text) == ""
 		isUnsigned := b.Type == "thinking" && b.Signature == ""
 		if !isWithdrawn && !isBlank && !isUnsigned {
-			content = append(content, b.ToParam())
+			content = append(content, blockToReturn(b))
 		}
 	}
 	return content
+}
+
+// blockToReturn returns a block as the API takes it back. The log replaces invalid arguments, but
+// not those of Anthropic's own tools, nor those in an answer that has paused.
+func blockToReturn(b anthropic.ContentBlockUnion) anthropic.ContentBlockParamUnion {
+	valid, replaced := halves.ReplaceLone(b.RawJSON())
+	if replaced {
+		_ = b.UnmarshalJSON(valid) // only some characters differ from what the SDK has accepted
+	}
+	return b.ToParam()
 }
 
 func isThinking(blockType string) bool {
