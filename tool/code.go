@@ -77,7 +77,7 @@ func ended(c Code, name string, reason any) Result {
 		how = "ended with " + clip.Shorten(string(c), 100)
 	}
 	if reason != nil {
-		if why := clip.Shorten(fmt.Sprint(reason), 400); why != "" {
+		if why := clip.Shorten(fmt.Sprint(reason), maxReason(c)); why != "" {
 			how += " (" + why + ")"
 		}
 	}
@@ -128,4 +128,12 @@ func certainFailure(name, reason string) Result {
 		r.Content[0].Text = strings.ToValidUTF8(reason, "\uFFFD")
 	}
 	return r
+}
+
+// maxReason returns how many bytes of the reason for an ending the model reads.
+func maxReason(c Code) int {
+	if c == ApprovalUnavailable { // the host may list what would run without an approval
+		return 2000
+	}
+	return 400
 }

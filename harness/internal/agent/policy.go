@@ -109,11 +109,30 @@ func (h *Host) approve(ctx context.Context, q tool.Question) (tool.Answer, error
 	answer, err := h.Screen.Approve(ctx, q, h.preview(ctx, q.Call, change, err))
 	if errors.Is(err, screen.ErrNobody) {
 		h.unasked.Add(1)
+		if q.Call.Tool == h.shell {
+			err = fmt.Errorf("%w. %s", err, whatRunsUnasked(h.flags.Allow))
+		}
 	}
 	if answer.Allow && change != nil && q.Call.Tool.Name != "edit" { // which keeps other changes
 		h.shown.Store(q.Call.Call, shownFile{change.Path, sha256.Sum256([]byte(change.Before))})
 	}
 	return answer, err
+}
+
+// whatRunsUnasked tells the model which commands it can use when nobody can approve one. The reason
+// for the question would be more exact, but can name files outside the directory.
+func whatRunsUnasked(rules []string) string {
+	const reads = "Plain commands that only read files in the directory, such as cat, grep and ls, " +
+		"need no approval"
+	if len(rules) == 0 {
+		return reads
+	}
+	const byRule = "Nor do commands that begin with one of the prefixes below, unless the call has " +
+		"a variable, a substitution, a here-document, or a redirection to or from a file. " +
+		"Pass text as an argument in single quotes instead, which can span several lines. " +
+		"In a list or a pipe, each command must be such a read or have such a prefix"
+	// The rules come last, because package tool cuts the end off a very long text.
+	return fmt.Sprintf("%s. %s. Allowed prefixes: %q", reads, byRule, rules)
 }
 
 // preview says what a call of a file tool would change.

@@ -212,3 +212,36 @@ func TestAChangeOutsideSkipsNoChangeInside(t *testing.T) {
 		}
 	}
 }
+
+// runUnattended returns what the model reads after a command, if nobody can approve it.
+func runUnattended(t *testing.T, h *Host, command string) string {
+	arguments, err := json.Marshal(map[string]string{"command": command})
+	require.NoError(t, err)
+	results, err := h.pipeline().Run(t.Context(), h.tools, []tool.Call{{Name: "shell", Arguments: string(arguments)}})
+	require.NoError(t, err)
+	return results[0].Text()
+}
+
+func TestARefusalSaysWhichCommandsWouldRun(t *testing.T) {
+	h := hostWithFiles(t, Flags{})
+	require.NoError(t, os.WriteFile("../secret", nil, 0o600))
+	refusal := runUnattended(t, h, "cat ../s*")
+	assert.Contains(t, refusal, "only read files in the directory")
+	assert.NotRegexp(t, "secret|prefixes", refusal)
+
+	results, err := h.pipeline().Run(t.Context(), h.tools, []tool.Call{{Name: "remove", Arguments: `{"path":"a"}`}})
+	require.NoError(t, err)
+	assert.Equal(t, tool.ApprovalUnavailable, results[0].Code)
+	assert.NotContains(t, results[0].Text(), "commands")
+}
+
+func TestARefusalListsTheRulesAndItsAdviceWorks(t *testing.T) {
+	rules := []string{"builtin echo"}
+	for i := range 200 {
+		rules = append(rules, fmt.Sprint("make target", i))
+	}
+	h := hostWithFiles(t, Flags{Allow: rules})
+	refusal := runUnattended(t, h, "builtin echo \"$(cat <<'E'\nOne\n\n`two` costs $5\nE\n)\"")
+	assert.Regexp(t, `here-document.*single quotes.*"builtin echo".*"make target70".*…\)`, refusal)
+	assert.Equal(t, "One\n\n`two` costs $5\n", runUnattended(t, h, "builtin echo 'One\n\n`two` costs $5'"))
+}
