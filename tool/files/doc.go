@@ -141,6 +141,11 @@
 // an edit replaces the file as a whole, so other hard links to it keep the old text. If the process
 // is killed during the replacement, it can leave behind a temporary file named .keywave-*.tmp.
 //
+// A container into which a single file is mounted also keeps the old text after an edit outside it,
+// so mount the file's directory instead. Inside a container, the tools cannot replace, move or remove
+// such a file, nor move anything from one mount to another. Their errors name shell commands for
+// changing the file and for such a move.
+//
 // The new file keeps the permissions of the old one. On Unix it also keeps the owner, and on Linux
 // and macOS the extended attributes. On Unix, the result says if any of these could not be kept,
 // and whether the file has other hard links. Access control lists are kept only on Linux, and

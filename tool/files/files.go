@@ -254,7 +254,21 @@ func fail(rel string, err error) error {
 	case errors.As(err, &inLink):
 		err = inLink.Err
 	}
-	return fmt.Errorf("%s: %w", printable(rel), err)
+	return fmt.Errorf("%s: %w", printable(rel), explainMount(err))
+}
+
+// explainMount adds a way out to the errors that mounts cause, which are common in containers. The
+// advice names cat, because sed -i, mv and BusyBox's cp replace a file, and fail as the tools do.
+func explainMount(err error) error {
+	switch {
+	case errors.Is(err, syscall.EBUSY):
+		return fmt.Errorf("%w: a mount point cannot be moved, removed or replaced; to change a mounted "+
+			"file in place, write its new text to another file, and run cat OTHER > FILE", err)
+	case errors.Is(err, syscall.EXDEV):
+		return fmt.Errorf("%w: this tool cannot move to another file system or mount, "+
+			"but the command mv can", err)
+	}
+	return err
 }
 
 var (
