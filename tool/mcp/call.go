@@ -132,6 +132,9 @@ func (s *server) send(ctx context.Context, t *sdk.Tool, params *sdk.CallToolPara
 		}
 		return nil, s.explain(err)
 	}
+	if s.Transport != nil && cause == nil { // a cancel makes a transport fail too
+		s.logUndelivered(t, err)
+	}
 	if s.mayChange(t, params) {
 		effect.Report(ctx)
 		s.awaitEnd(c, t, answer)
@@ -199,8 +202,25 @@ func isLost(err error) bool {
 	if failure := failureOf(err); failure != nil {
 		return failure.Outcome == link.Unknown
 	}
+	return ended(err) || isUndelivered(err)
+}
+
+func isUndelivered(err error) bool {
 	response, answered := errors.AsType[*jsonrpc.Error](err)
-	return ended(err) || answered && response.Code == undelivered
+	return answered && response.Code == undelivered
+}
+
+// logUndelivered tells the host why its transport has failed a call. The model does not get that
+// text, which can have a secret.
+func (s *server) logUndelivered(t *sdk.Tool, err error) {
+	if !isUndelivered(err) { // the session has ended, which gets one warning for all its calls
+		return
+	}
+	log := s.Log.Warn
+	if ended(err) { // a server that hangs up fails all its calls at once
+		log = s.Log.Info
+	}
+	log("the transport has failed during a call", "tool", t.Name, "error", err)
 }
 
 // explain returns the error of a call that has ended, as the model should read it.

@@ -1,14 +1,19 @@
 package mcp_test
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
 
+	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -117,4 +122,45 @@ func TestListThatChangesWithoutEnd(t *testing.T) {
 		run(t, tools, "s__a")
 	}
 	assert.Less(t, lists.Load(), int32(500))
+}
+
+// A failingRenewal is the HTTP transport of a host that cannot renew its token.
+type failingRenewal struct {
+	expired atomic.Bool
+	cause   error
+}
+
+func (f *failingRenewal) RoundTrip(r *http.Request) (*http.Response, error) {
+	if f.expired.Load() {
+		return nil, fmt.Errorf("renew the token: %w", f.cause)
+	}
+	return http.DefaultTransport.RoundTrip(r)
+}
+
+func TestTheFailureOfAHostsTransportIsLogged(t *testing.T) {
+	for level, cause := range map[string]error{"WARN": errors.New("invalid_grant"), "INFO": io.EOF} {
+		var log strings.Builder
+		renewal, url := &failingRenewal{cause: cause}, serveWeb(t, nil).URL
+		transport := func(context.Context) (sdk.Transport, error) {
+			return &sdk.StreamableClientTransport{Endpoint: url, HTTPClient: &http.Client{Transport: renewal}}, nil
+		}
+		tools, client, err := start(t, mcp.Server{Name: "web", Transport: transport, Log: slog.New(slog.NewTextHandler(&log, nil))})
+		require.NoError(t, err)
+		renewal.expired.Store(true)
+		result := run(t, tools, "web__pay")
+		client.Close()
+		assert.Contains(t, result, "may have had an effect")
+		assert.NotContains(t, result, "renew")
+		assert.Regexp(t, "level="+level+".*tool=pay.*renew the token: "+cause.Error(), log.String())
+	}
+}
+
+func TestAnEndedSessionIsNotLoggedForEachCall(t *testing.T) {
+	var log strings.Builder
+	server := &script{tools: []any{definition("pay")}, call: func(c *scripted, _, _ json.RawMessage) { c.Close() }}
+	tools, client, err := start(t, mcp.Server{Name: "s", Transport: server.transport, Log: slog.New(slog.NewTextHandler(&log, nil))})
+	require.NoError(t, err)
+	assert.Contains(t, run(t, tools, "s__pay"), "was lost")
+	client.Close()
+	assert.NotContains(t, log.String(), "tool=pay")
 }
