@@ -107,7 +107,7 @@ func (a *analysis) isAllowed(name string, args []arg) bool {
 	if strings.Contains(name, "/") && !path.IsAbs(name) && a.dir != a.root.Name() {
 		return false // it is another program there
 	}
-	return !a.assigned && allKnown(args) && matches(a.allowed, name, args)
+	return !a.rulesAreOff && allKnown(args) && matches(a.allowed, name, args)
 }
 
 // inPlace matches the option with which sed replaces its files, if the backups stay beside them

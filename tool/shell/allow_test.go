@@ -2,6 +2,7 @@ package shell
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -121,4 +122,22 @@ func TestOverlapTakesOtherRulesLiterally(t *testing.T) {
 	require.NoError(t, err)
 	_, err = Classify(root, "go test -run 'A|B' .", rules)
 	assert.NoError(t, err)
+}
+
+func TestTheReasonSaysWhyARuleDoesNotApply(t *testing.T) {
+	root := newRoot(t)
+	rules := []Option{Allow("go test", "go vet", "nice", "cat", "make 'a b'"), Overlap("go vet")}
+	for command, explanations := range map[string]int{
+		"go test $x": 1, "go test $(ls)": 1, "go test <a": 1, "go test >out.txt": 1, "CI=1 go test": 1,
+		"echo $x; go test": 1, "env LANG=C go test": 1, "read x; go test": 1, "make 'a b' $x": 1,
+		"timeout 5 go test $x": 1, "nice go test $x": 1, "go vet <a": 1, `cat "$x"; cat "$x"`: 1,
+
+		"go build $x": 0, "go build >out.txt": 0, "cat a; rm $x": 0, `ls "$x"; cat a`: 0, "ls | xargs go test": 0,
+	} {
+		c := call(t, arguments{Command: command})
+		verdict := Policy(root, &tool.Invocation{Call: c, Arguments: json.RawMessage(c.Arguments)}, rules...)
+		assert.Equal(t, tool.Ask, verdict.Action, command)
+		assert.Equal(t, explanations, strings.Count(verdict.Reason, "no rule applies"), "%s: %s", command, verdict.Reason)
+	}
+	assert.False(t, asks(t, root, "f=a; cat $f", rules...), "a read needs no rule")
 }

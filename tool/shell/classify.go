@@ -39,8 +39,10 @@ type analysis struct {
 	alone error  // why a command that only reads now could write after an earlier call
 	steps int
 
-	assigned bool // the command has set a variable
-	writes   bool // it has a program that only a rule allows
+	ifSkipped *scope // what is known if bash skips the rest of this line; nil if it cannot
+
+	rulesAreOff bool // the command is not literal, or has set a variable
+	writes      bool // it has a program that only a rule allows
 
 	matchesVary bool // one of its patterns can match other names in another locale
 
@@ -93,15 +95,13 @@ func (a *analysis) parse() error {
 	if err := checkForms(a.command); err != nil {
 		return err
 	}
-	if len(a.allowed) > 0 && !isLiteral(file) {
-		a.allowed = nil
-	}
+	a.rulesAreOff = !isLiteral(file)
 	a.scope = scope{vars: map[string]string{}}
 	if home := bashHome(); home != "" {
 		a.vars["HOME"] = home
 	}
 	a.enter(a.root.Name())
-	return a.stmts(file.Stmts)
+	return a.lines(file.Stmts)
 }
 
 func (a *analysis) stmts(stmts []*syntax.Stmt) error {
@@ -120,6 +120,12 @@ func (a *analysis) stmt(s *syntax.Stmt) error {
 	if s.Background || s.Coprocess || s.Disown {
 		return errors.New("it runs a command in the background")
 	}
+	name, args := asWritten(s.Cmd)
+	return a.explainingRules(name, args, func() error { return a.redirected(s) })
+}
+
+// redirected follows a statement with its redirections.
+func (a *analysis) redirected(s *syntax.Stmt) error {
 	if usesOwnAssignment(s) {
 		return a.notFollowed(s)
 	}
@@ -215,6 +221,9 @@ func (a *analysis) apart(follow func() error) error {
 }
 
 func (a *analysis) subshell(stmts ...*syntax.Stmt) error {
+	// A substitution that fails within a subshell ends only that one.
+	outer := a.ifSkipped
+	defer func() { a.ifSkipped = outer }()
 	return a.apart(func() error { return a.stmts(stmts) })
 }
 
@@ -246,8 +255,8 @@ func (a *analysis) maybe(follow func() error) error {
 // repeat follows commands that run any number of times.
 func (a *analysis) repeat(follow func() error) error {
 	for {
-		before, assigned := a.scope, a.assigned
-		if err := a.maybe(follow); err != nil || a.equal(before) && a.assigned == assigned {
+		before, rulesWereOff := a.scope, a.rulesAreOff
+		if err := a.maybe(follow); err != nil || a.equal(before) && a.rulesAreOff == rulesWereOff {
 			return err
 		}
 	}

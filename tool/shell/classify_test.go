@@ -110,6 +110,12 @@ var reads = []struct{ command, claims string }{
 	{"sed -n p src/*.go", "src"},
 	{"diff . src", "?, ., /etc/hosts"},
 	{"find ! -name a", "."},
+	{`find src -printf '%TY %y Y\n' -name '%Y'; stat --printf %Y a`, "src, a"},
+	{`find src -printf %Y`, "."},
+	{`find src -printf '%p %-3.1Y'`, "."},
+	{`find src -printf "$x"`, "."},
+	{`find src -type f -exec git -C . log -- {} \;`, "."},
+	{`find src -type f -exec git -C src log -- {} \;`, "?, src, ."},
 	{"ls -lF src", "."},
 }
 

@@ -62,8 +62,8 @@
 // command writes to nothing but /dev/null.
 //
 // Every other command runs alone. That includes commands with an unknown program or option, with a
-// variable in place of a program's name, or with functions, eval or background jobs. Builds and
-// tests run alone too, unless the host declares them with [Overlap].
+// program's name in a variable whose value is not known, or with functions, eval or background
+// jobs. Builds and tests run alone too, unless the host declares them with [Overlap].
 //
 // A sleep uses nothing, so the later reads of its message do not wait for it. To read after a
 // pause, the model must do both in one command, such as "sleep 5; cat server.log".
@@ -88,7 +88,7 @@
 //   - operators, redirections, blocks, subshells, $(…) and <(…)
 //   - $f, ${f}, ${#f} and ${f[0]}, and ${f:-a}, ${f%.go} or ${f/a/b} with only plain text inside
 //   - braces such as {}, {a,b} and {1..9}, without quotes, variables or further braces in them
-//   - comments, and a line that is continued after a space
+//   - comments, a line that is continued after a space, and a line with only a backslash
 //
 // A command with any other text runs alone and needs approval, whatever [Allow] and [Overlap] say.
 // That includes here-documents, backquotes, arithmetic, and control characters other than tabs and
@@ -102,6 +102,10 @@
 //	.*             before bash 5.2, it also matches ".."; .[!.]* is followed
 //	a[[:alpha:]]   a set with a class or with quotes, if any name begins with that "a"
 //	a?, a[bc]      if such a name is not ASCII, because its length depends on the locale
+//
+// Bash 5.2 can skip the rest of a line after a substitution, so later lines cannot rely on a cd or
+// an assignment in that rest. After the line "n=$(ls); cd d", the line "cat a" gets a question.
+// Here, a loop or a block counts as one line.
 //
 // On macOS, a few more commands get a question, because its bash has version 3.2. The main case is a
 // list in braces within <(…), or within the inner quotes of "$(grep "a{2,3}")".
@@ -183,6 +187,8 @@
 //   - Nothing in the root leads git to other files. Without a question, git follows a .git file to
 //     another repository, a link in place of a tracked directory, and a tag or other ref to the file
 //     or tree that it names. During a merge, AUTO_MERGE names the tree of the whole repository.
+//   - A .git in the root is a whole repository, and the root is not inside a bare one. Otherwise,
+//     as when refs/ or objects/ is missing, git can use a repository above the root without a question.
 //   - Other processes do not change links while a command runs, and no link leads into /proc/self.
 //   - Bash has version 4.4 or later, or is the one of macOS. The locale's encoding is ASCII or UTF-8.
 //

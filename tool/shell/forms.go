@@ -46,6 +46,7 @@ var forms = []form{
 	// Before version 5.2, bash looks for the end of a substitution without really parsing it.
 	{"comment of words", ` # a note`, substitution, `[ \t\n;]#[\pL\w \t.,:/*?!=+-]*`, `\n`},
 	{"continued line", " \\\n", anywhere, `[ \t]\\\n`, `[\s\S]`}, // not at the end of the command
+	{"line with only a backslash", "\n\\", anywhere, `\n\\`, `\n[\s\S]`},
 	{"start of a block", `{`, unquoted, `\{`, `[ \t\n]`},
 	{"end of a block", ` }`, unquoted, `[ \t\n;]\}`, `[ \t\n;&|<>)]`},
 	{"white space", ` `, anywhere, `[ \t\n]`, ``},

@@ -13,7 +13,7 @@ import (
 func TestEachFormMatchesItsExample(t *testing.T) {
 	for i, f := range forms {
 		matches := false
-		for _, next := range []string{"\n", `"`} {
+		for _, next := range []string{"\n\n", `"`} {
 			match := formPatterns[i].FindStringSubmatch(f.example + next)
 			matches = matches || (match != nil && match[1] == f.example)
 		}
@@ -72,6 +72,8 @@ func TestOrdinaryTextIsTrusted(t *testing.T) {
 	root := newRoot(t)
 	for _, command := range []string{
 		"# it's a list\nls src # (all of it)\ncat a;# and a",
+		"\\\nls src && \\\ncat a",
+		"\\\n# it's a list\n\\\n\\\nls src\n\\\n",
 		"(\n# it's a subshell\nls\n)",
 		"x=$(\n  # count the lines\n  wc -l a\n)",
 		"grep -rn 1 \\\n  --include='*.go' \\\n  src | \\\n wc -l",
@@ -107,6 +109,7 @@ func TestTheReasonNamesAndQuotesTheText(t *testing.T) {
 		"echo \"$( (ls) # it's\n)\"": `it has an unusual use of #`,
 		"cat a b\\\n c":              `it has a backslash that ends a word or the command, which is not analyzed: "b\\"`,
 		`ls \`:                       `it has a backslash that ends a word or the command`,
+		"ls\n\\":                     `it has a backslash that ends a word or the command`,
 		"ls\r\n":                     `it has the control character '\r', which is not analyzed`,
 	} {
 		_, err := Classify(root, command)

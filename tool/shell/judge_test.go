@@ -69,7 +69,7 @@ func drawLocale(t *rapid.T) string {
 
 // strays are pieces of text that can change how the text around them is read.
 var strays = []string{
-	`'`, `"`, `\`, `\\`, `\'`, `\"`, `\ `, `\$`, "`", `''`, `""`, " ", "\t", "\n", "\\\n", " \\\n", "#", " #",
+	`'`, `"`, `\`, `\\`, `\'`, `\"`, `\ `, `\$`, "`", `''`, `""`, " ", "\t", "\n", "\\\n", " \\\n", "\n\\\n", "#", " #",
 	"$", "$$", `$'`, `$"`, "${", "{", "}", "{}", "{a}", "{,}", ",", "..", "(", ")", "[", "]", "!", "-",
 	"\x01", "\x7f", "\r", "\v", "é", "\u00a0",
 }
@@ -190,7 +190,15 @@ func TestBashJudgesThePredictedArguments(t *testing.T) {
 
 // In this language, whatever is not a read creates a file whose name begins with M.
 var commandLanguage = language{
-	"<command>": {"<shell>", "<shell>", "<shell>", "<sed>", "<sed>", "<options>", "<options>"},
+	"<command>": {"<shell>", "<shell>", "<shell>", "<sed>", "<sed>", "<options>", "<options>", "<lines>", "sed '<hiding>' a"},
+
+	"<lines>": {"x=-oM<separator><failing><separator>x=a<separator>sort $x a"},
+	"<failing>": {
+		"y=<substitution>", ": <substitution>", "true <<< <substitution>", "time y=<substitution>", "{ y=<substitution>\n}",
+		"! y=<substitution>", "(y=<substitution>)", "echo <substitution> | cat", "for y in <substitution>; do :\ndone",
+	},
+	"<substitution>": {"$(echo a)", `$({ echo \&; })`, `<({ echo \&; })`, "$(\ntime (echo a)\n)"},
+	"<separator>":    {"; ", "; ", "\n", "\n", ";\n", "; \\\n", "; \\\n\n", "; # a\n", "\n\\\n", " \\\n; "},
 
 	"<shell>": {"echo <text>", "echo <text>", "x=<text>; sort $x a", "echo <text><break><write>", "<skipped>; sort $x a", "cat <(sort <argument> a)"},
 	"<text>":  {"<piece>", "<piece><piece>", "<stray><piece>", "<piece><stray>", "<stray><piece><stray>"},
@@ -213,8 +221,12 @@ var commandLanguage = language{
 		"p", "w M", "e :>M #", "s/<part>/<part>/", "s/<part>/<part>/w M", "y/<part>/<part>/", "s,<part>,<part>,",
 		"s/<part>/<part>/;s,<part>/w M,,", "s/<part>/<part>/;s,<part>//w M,,", "s,<part>,,w M<part>,,",
 	},
-	"<part>": {"a", "", "<odd>", "<odd>", "<odd><odd>"},
-	"<odd>":  {"a", "[", "]", "[]", "[^]", "[/]", "[][]", "[[:alpha:]", "[[:alpha:]]", `\`, `\/`, `\c`, `\n`, "\n", ",", ";", "é"},
+	// If sed reads on where the set seems to end, the second command becomes a flag of the first.
+	"<hiding>":  {"s/<set>/x/;s,]/y/w M,,", "s/<set>/x/;s,<members>]/y/w M,,"},
+	"<set>":     {"[<members>]", "[]<members>]", "[^]<members>]", "[]<members>", "[^]<members>"},
+	"<members>": {"a", "[", "[:alpha:]", "[.a.]", "[=a=]", "[.", ".]", ":", "<members><members>"},
+	"<part>":    {"a", "", "<set>", "<odd>", "<odd>", "<odd><odd>"},
+	"<odd>":     {"a", "[", "]", "[]", "[^]", "[/]", "[][]", "[[:alpha:]", "[[:alpha:]]", `\`, `\/`, `\c`, `\n`, "\n", ",", ";", "é"},
 
 	"<options>": {"<program> <argument> <argument>", "<program> <argument> <argument> <argument>"},
 	"<argument>": {

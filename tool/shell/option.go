@@ -3,6 +3,7 @@ package shell
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"strings"
 )
 
@@ -53,6 +54,9 @@ func (a *analysis) option(v *invocation, text string) error {
 			if !x.known && v.takesFormat(name) { // see gitCanDoMore
 				return fmt.Errorf("the format of %s is not known before it runs", v.name)
 			}
+			if v.printsLinkTarget(name, x) {
+				a.claimRoot()
+			}
 			if !x.quoted {
 				if err := a.open(v, x, false); err != nil {
 					return err
@@ -96,6 +100,15 @@ func (a *analysis) option(v *invocation, text string) error {
 func (v *invocation) takesFormat(option string) bool {
 	isGit := strings.HasPrefix(v.name, "git ")
 	return option == "--format" || (isGit && (option == "--group" || option == "--sort"))
+}
+
+// targetType matches %Y in a format of find, also with a width. %TY is a year.
+var targetType = regexp.MustCompile(`%[^a-zA-Z]*Y`)
+
+// printsLinkTarget reports whether an option's value can make find look at what links lead to.
+func (v *invocation) printsLinkTarget(option string, value arg) bool {
+	isFormat := v.name == "find" && option == "--printf"
+	return isFormat && (!value.known || targetType.MatchString(value.text))
 }
 
 // separateValue follows the argument after an option that takes a value.

@@ -46,7 +46,7 @@ func (a *analysis) cd(args []arg) error {
 	a.claim(claims...)
 	dir, err := links.Resolve(path)
 	if err == nil {
-		_, err = os.Stat(dir + "/.")
+		_, err = os.Stat(path + "/.") // not dir: the system gives up after fewer links than Resolve
 	}
 	if err != nil {
 		return fmt.Errorf("cd %s may fail", to)

@@ -41,6 +41,11 @@ func programName(name string) string {
 
 // external follows a program, which cannot change the scope.
 func (a *analysis) external(name string, args []arg) error {
+	return a.explainingRules(name, args, func() error { return a.byName(name, args) })
+}
+
+// byName follows a program as a rule or the table describes it.
+func (a *analysis) byName(name string, args []arg) error {
 	w, wraps := wrappers[name]
 	switch {
 	case a.isAllowed(name, args):
@@ -84,9 +89,16 @@ func (a *analysis) git(args []arg) error {
 		}
 	}
 	start, dirs := gitOptions(args)
+	before := a.dir
 	for _, dir := range dirs {
 		if err := a.cd([]arg{dir}); err != nil {
 			return err
+		}
+	}
+	if a.dir != before { // there, the paths from find -exec lead to other files than find has claimed
+		args = slices.Clone(args)
+		for i := range args {
+			args[i].claimed = false
 		}
 	}
 	if p, end, found := lookUp("git", args); found {

@@ -57,7 +57,16 @@ var (
 	sedCommand = regexp.MustCompile(`^[pPdDnNgGhHxlqQ=][ \t]*[0-9]*[ \t]*([;}\n]|$)`)
 	sedFlags   = regexp.MustCompile(`^[gpiImM0-9]*[ \t]*([;}\n]|$)`)
 	sedAddText = regexp.MustCompile(`(?s)^[aic](\\.|[^\\\n])+\n?$`)
-	sedSet     = regexp.MustCompile(`^\[\^?(\]\[?)?([^]\\[]|\[:[a-z]+:\])*\]`)
+	sedSet     = regexp.MustCompile(`^\[\^?(` + sedBrackets + `|\]?` + sedMembers + `)\]`)
+)
+
+const (
+	sedClass   = `\[:[a-z]+:\]`
+	sedMembers = `([^]\\[]|` + sedClass + `)*`
+
+	// sedBrackets matches the members of a set such as [][(){}]. Before ":", "." or "=", its "[" would
+	// not be a member, but begin a class, and sed would look further for the end of the set.
+	sedBrackets = `\]\[(([^]\\[:.=]|` + sedClass + `)` + sedMembers + `)?`
 )
 
 // sedDelimiters are those that all versions of sed treat alike.

@@ -31,7 +31,8 @@ func isOwn(name string) bool {
 
 // assign sets a variable. An empty value is one that is not known.
 func (a *analysis) assign(name, value string) error {
-	if a.assigned = true; !isOwn(name) {
+	a.rulesAreOff = true
+	if !isOwn(name) {
 		return fmt.Errorf("it sets %s, which can change what commands do", name)
 	}
 	delete(a.vars, name)

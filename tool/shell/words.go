@@ -139,11 +139,11 @@ func (a *analysis) inspect(w *syntax.Word) (known bool, err error) {
 			known = known && isKnown && !canBeAnother
 			return false
 		case *syntax.CmdSubst:
-			known, err = false, a.subshell(n.Stmts...)
+			known, err = false, a.substitution(n.Stmts)
 			return false
 		case *syntax.ProcSubst:
 			if n.Op == syntax.CmdIn {
-				known, err = false, a.subshell(n.Stmts...)
+				known, err = false, a.substitution(n.Stmts)
 				return false
 			}
 		}

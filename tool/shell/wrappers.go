@@ -30,7 +30,7 @@ func (a *analysis) wrapper(name string, w wrapper, args []arg) error {
 		if !ok || !isHarmless(variable, value) {
 			break
 		}
-		command, a.assigned = command[1:], true
+		command, a.rulesAreOff = command[1:], true
 	}
 	own := args[:len(args)-len(command)]
 	if len(command) == 0 || !allKnown(own) {

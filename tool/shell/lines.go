@@ -1,0 +1,50 @@
+package shell
+
+import (
+	"strings"
+
+	"mvdan.cc/sh/v3/syntax"
+)
+
+// Bash 5.2 prints a substitution that it has parsed, and parses that text again to run it. If that
+// fails, bash skips the rest of the line, with its assignments and its cd, and runs the next line.
+// Nobody knows all texts that fail in this way, so the analysis allows for it at each substitution.
+
+// lines follows the statements at the top of a command. To bash, a statement that spans several
+// lines, such as a loop, is a part of one line.
+func (a *analysis) lines(stmts []*syntax.Stmt) error {
+	for i, s := range stmts {
+		if a.ifSkipped != nil && a.lineEndsBetween(stmts[i-1], s) {
+			a.scope = common(a.scope, *a.ifSkipped)
+			a.ifSkipped = nil
+		}
+		if err := a.stmt(s); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (a *analysis) lineEndsBetween(s, next *syntax.Stmt) bool {
+	if !s.Semicolon.IsValid() {
+		return true
+	}
+	between := a.command[s.Semicolon.Offset():next.Pos().Offset()]
+	continued := strings.Count(between, "\\\n")
+	return strings.Count(between, "\n") > continued
+}
+
+// substitution follows the commands of $(…) or <(…).
+func (a *analysis) substitution(stmts []*syntax.Stmt) error {
+	// One scope stands for all substitutions of the line, because a loop can have thousands.
+	earlier := a.scope
+	if a.ifSkipped != nil {
+		earlier = *a.ifSkipped
+	}
+	a.ifSkipped = new(common(earlier, a.scope))
+
+	if len(stmts) == 0 { // no statement counts, but copying the scope has taken time
+		return a.count(1)
+	}
+	return a.subshell(stmts...)
+}
