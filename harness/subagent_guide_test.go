@@ -186,6 +186,9 @@ func backgroundTool(t *testing.T, pipeline *tool.Pipeline, requests *requests, r
 	})
 }
 
+// marker lets your page tell a note from the user's words. Refuse messages that begin with it.
+const marker = "[note] "
+
 // reportSubAgent returns what the model tells the user. After a stop, it only stores the report.
 func reportSubAgent(stoppable context.Context, path string, config harness.Config, report string) (answer string, err error) {
 	err = session.Lead(context.WithoutCancel(stoppable), path, func(ctx context.Context, log *session.Log) error {
@@ -193,7 +196,7 @@ func reportSubAgent(stoppable context.Context, path string, config harness.Confi
 		if err != nil {
 			return err
 		}
-		if err := agent.Note(report); err != nil {
+		if err := agent.Note(marker + report); err != nil {
 			return err
 		}
 		turn, cancel := context.WithTimeout(stoppable, 2*time.Minute)
@@ -202,7 +205,7 @@ func reportSubAgent(stoppable context.Context, path string, config harness.Confi
 		answer, err = agent.Continue(turn) // after a stop, this begins no turn
 		switch {
 		case stoppable.Err() != nil:
-			return agent.Note("The user has stopped the sub-agent. Do not resume its task unasked.")
+			return agent.Note(marker + "The user has pressed stop. Do no more on the sub-agent's task unless asked.")
 		case errors.Is(err, tool.ErrPending):
 			return nil
 		}
@@ -212,7 +215,7 @@ func reportSubAgent(stoppable context.Context, path string, config harness.Confi
 }
 
 func TestAStoppedSubAgentBeginsNoTurn(t *testing.T) {
-	const report, stopped = "Report: ", "The user has stopped the sub-agent"
+	const report, stopped = "Report: ", marker + "The user has pressed stop"
 	for name, tt := range map[string]struct {
 		approveAfter time.Duration
 		stopAfter    time.Duration
@@ -268,7 +271,7 @@ func TestAStoppedSubAgentBeginsNoTurn(t *testing.T) {
 				ask("Go.", tt.keepLog)
 				assert.NoError(t, <-reported)
 				assert.Equal(t, tt.turns, ask("What has happened?", 0))
-				assert.Equal(t, 1, strings.Count(read, report+tt.result), read)
+				assert.Equal(t, 1, strings.Count(read, marker+report+tt.result), read)
 				assert.Equal(t, tt.isStopped, strings.Contains(read, stopped), read)
 				for range running.sessionOf.Range {
 					t.Error("the sub-agent is still registered")
