@@ -14,10 +14,15 @@
 //
 // # Files
 //
-// Two paths that lead to one file have one key, also through symbolic links, and a file has the same key before and after it
-// is created. A path that leads out of the root is an error. Keys are absolute, so that two roots agree on a file that both
-// contain. [OpenShared] is for a directory that several machines share.
+// With the exceptions below, two paths that lead to one file have one key, also through symbolic
+// links, and a file has the same key before and after it is created. A path that leads out of the
+// root is an error. Keys are absolute, so that two roots agree on a file that both contain.
+// [OpenShared] is for a directory that several machines share.
 // [Root.At] is for tools whose working directory is below the root.
+//
+// A path is cleaned before its links are followed, so link/../a has the key of a. On Unix, the
+// system and an [os.Root] follow the link first, and can find another file, so pass a path through
+// [filepath.Clean] before you open it.
 //
 // A path that begins with the name ~ is an error too, because models mean the home directory by
 // it. A file of that name is ./~.
