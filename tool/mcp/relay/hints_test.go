@@ -54,6 +54,8 @@ func TestWhichHintedCallsReachTheServerTogether(t *testing.T) {
 		{"a stop tool", `{}`, [][]string{{waitFor, "browser_close"}}},
 		{"a rule adds a tool", `{"browser_highlight": {}}`, [][]string{{highlight}, {snapshot}}},
 		{"a rule removes one", `{"browser_wait_for": {"reads": [{"key": "jobs"}]}}`, [][]string{{waitFor, waitFor, snapshot}}},
+		{"a read with a rule", `{"count": {"reads": [{"key": "jobs"}]}}`, [][]string{{snapshot}, {waitFor}, {"count", snapshot}}},
+		{"a free tool", `{"time": {"free": true}}`, [][]string{{waitFor, "time"}}},
 		{"a rule for all", `{"*": {"reads": [{"key": "page"}]}}`, [][]string{{waitFor, waitFor, snapshot}}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

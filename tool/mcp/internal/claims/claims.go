@@ -173,6 +173,9 @@ func (t Tool) Classify(arguments []byte) Class {
 	return Class{Call: call, OnlyReads: t.OnlyReads}
 }
 
+// readKey follows the key of a server in the claim of a call that reads by its rule.
+const readKey = "/read"
+
 // withServerClaim adds a key below that of the server. So the call waits for those that run alone
 // there, and a change also for the reads that do not say what they read. Only equal calls have the
 // same key, and those conflict anyway.
@@ -186,8 +189,12 @@ func (t Tool) withServerClaim(declared plan.Call, arguments []byte) Class {
 		return class
 	}
 	if !writes {
+		key := t.server.Key + readKey
+		if len(declared.Claims) == 0 { // it shares nothing with an ordered read
+			key = t.server.Key + "/free"
+		}
 		// It comes first, so that a wait for a call that runs alone is reported as that.
-		class.Call = plan.Join(plan.Reads(t.server.Key+"/read"), class.Call)
+		class.Call = plan.Join(plan.Reads(key), class.Call)
 		return class
 	}
 	hash := maphash.Bytes(seed, arguments) ^ maphash.String(seed, t.name)

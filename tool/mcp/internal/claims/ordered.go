@@ -15,7 +15,9 @@ var (
 	switchWords = []string{"activate", "connect", "disconnect", "start", "switch"}
 	waitWords   = []string{"sleep", "wait"}
 	screenWords = []string{"browser", "page", "ui", "webview"}
-	queryWords  = []string{"get", "list"} // beside these, the others are nouns: get_switch_ports
+
+	// These mark a plain read or a poll, as in get_switch_ports and wait_for_page_build.
+	vetoWords = []string{"describe", "get", "list", "show", "status", "build", "job", "message"}
 )
 
 // OrderWord returns the word in its name that makes the tool an ordered read, or "".
@@ -25,7 +27,7 @@ func (t Tool) OrderWord() string {
 		return ""
 	}
 	words := wordsOf(t.name)
-	if firstAmong(words, queryWords) != "" {
+	if firstAmong(words, vetoWords) != "" {
 		return ""
 	}
 	wait := firstAmong(words, waitWords)
@@ -41,10 +43,12 @@ func (t Tool) OrderWord() string {
 	return ""
 }
 
-// Ordered adds a claim that conflicts with the server's hinted reads, which read the tree of its
-// key. Use the result only among the calls of one client, because others have no order to keep.
+// Ordered adds a claim that conflicts with the server's reads. That includes those with a rule,
+// which would otherwise overtake a switch that is waiting for an earlier read.
+//
+// Use the result only among the calls of one client, because others have no order to keep.
 func (t Tool) Ordered(call plan.Call) plan.Call {
-	return plan.Join(call, plan.Writes(t.server.Key+"/ordered"))
+	return plan.Join(call, plan.Writes(t.server.Key+readKey))
 }
 
 var wordInName = regexp.MustCompile(`[A-Z]?[a-z]+|[A-Z]+`)

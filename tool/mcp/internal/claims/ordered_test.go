@@ -27,7 +27,8 @@ func TestWhichHintedToolsAreOrdered(t *testing.T) {
 		// These are made up.
 		{"pauses", "sleep", "sleep"},
 		{"has another spelling", "wait", "page.waitFor waitForUI BROWSER_WAIT"},
-		{"has a noun", "", "list_switch_ports wait_for_container_start"},
+		{"has a noun", "", "list_switch_ports describe_switch show_switch connect_status"},
+		{"polls", "", "wait_for_container_start wait_for_page_build browser_wait_job ui_wait_message"},
 		{"has no word", "", "for _ 等待"},
 	} {
 		for name := range strings.FieldsSeq(tt.names) {
