@@ -28,6 +28,8 @@ func TestACharacterThatIsCutArrivesWholeOrItsCallDoesNotRun(t *testing.T) {
 		`|\uD83C||\uDF89\ud83c|\udf89|`: {"🎉🎉"},
 		`\\ud83c|\\udf89`:               {"🎉"},
 		`a\ud83c|b`:                     nil,
+		`a\ud83cb`:                      nil,
+		`\\\ud83c|b`:                    nil,
 		`a|\udf89b`:                     nil,
 	} {
 		var got []string

@@ -27,8 +27,8 @@ type piece struct {
 type argumentText text
 
 func (t *argumentText) UnmarshalJSON(data []byte) error {
-	withHalves, isCut := halves.Unquote(data)
-	if !isCut {
+	withHalves, hasHalf := halves.Unquote(data)
+	if !hasHalf {
 		return (*text)(t).UnmarshalJSON(data)
 	}
 	*t = argumentText(withHalves)

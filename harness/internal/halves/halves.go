@@ -12,43 +12,42 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
+// These are patterns for parts of a JSON string.
 const (
-	escapeLength = len(`\ud83c`)
-	replacement  = "\uFFFD"
+	backslash = `\\\\`
+	half      = `\\u[dD][89a-fA-F]\w\w`
+	pair      = `\\u[dD][89abAB]\w\w\\u[dD][c-fC-F]\w\w`
 )
 
-var (
-	firstHalf  = regexp.MustCompile(`^\\u[dD][89abAB]`)
-	secondHalf = regexp.MustCompile(`^\\u[dD][c-fC-F]`)
-)
+// escapes matches each half that should stay an escape. Its other matches only step over text.
+var escapes = regexp.MustCompile(strings.Join([]string{
+	`^"(` + backslash + `)+`, // the first of these can complete an escape of the previous piece
+	backslash + backslash,
+	backslash + half, // these arguments are invalid, but would become valid, with other text
+	backslash,
+	pair,
+	half,
+}, "|"))
 
-// Unquote decodes a JSON string that begins or ends with half a character, and keeps that half as
-// an escape. For any other value it reports false, and the caller decodes it as usual.
+// Unquote decodes a JSON string that has half a character, and keeps that half as an escape. For
+// any other value it reports false, and the caller decodes it as usual.
 //
 // The pieces of arguments add up to JSON again, in which two adjacent escapes are one character. A
 // half without a partner makes the arguments invalid, so that its call does not run.
-func Unquote(quoted []byte) (piece string, isCut bool) {
-	if len(quoted) < len(`""`)+escapeLength {
+func Unquote(quoted []byte) (piece string, hasHalf bool) {
+	// The pattern is slow, and some servers repeat all arguments so far in each event.
+	if jsontext.Value(quoted).IsValid() {
 		return "", false
 	}
-	// Only the ends are looked at, because some servers repeat all arguments so far in each event.
-	inner := quoted[1 : len(quoted)-1]
-	start, end := inner[:escapeLength], inner[len(inner)-escapeLength:]
-	beginsCut, mayEndCut := secondHalf.Match(start), firstHalf.Match(end)
-	if !beginsCut && !mayEndCut {
-		return "", false
-	}
-	if err := json.Unmarshal(quoted, &piece); err != nil {
-		return "", false
-	}
-	endsCut := mayEndCut && strings.HasSuffix(piece, replacement) // `\\ud83c` is no escape
-	if endsCut {
-		piece = strings.TrimSuffix(piece, replacement) + string(end)
-	}
-	if beginsCut {
-		piece = string(start) + strings.TrimPrefix(piece, replacement)
-	}
-	return piece, beginsCut || endsCut
+	kept := escapes.ReplaceAllFunc(quoted, func(match []byte) []byte {
+		if len(match) != len(`\ud83c`) {
+			return match
+		}
+		hasHalf = true
+		return append([]byte(`\`), match...)
+	})
+	err := json.Unmarshal(kept, &piece)
+	return piece, hasHalf && err == nil
 }
 
 // ReplaceLone returns a JSON text with U+FFFD for each half that has no partner, because providers

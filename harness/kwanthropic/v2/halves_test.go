@@ -48,6 +48,8 @@ func TestACharacterThatIsCutArrivesWholeOrItsCallDoesNotRun(t *testing.T) {
 		`\\ud83c|\\udf89`:               {"🎉"},
 		"\xf0\x9f|\x8e\x89":             {"🎉"},
 		`a\ud83c|b`:                     nil,
+		`a\ud83cb`:                      nil,
+		`\\\ud83c|b`:                    nil,
 		`a|\udf89b`:                     nil,
 	} {
 		var got []string

@@ -96,8 +96,8 @@ func (p *part) add(event anthropic.MessageStreamEventUnion) error {
 			p.malformed[b.ID] = string(b.Input)
 		}
 	}
-	withHalves, isCut := halves.Unquote([]byte(event.Delta.JSON.PartialJSON.Raw()))
-	if isCut {
+	withHalves, hasHalf := halves.Unquote([]byte(event.Delta.JSON.PartialJSON.Raw()))
+	if hasHalf {
 		event.Delta.PartialJSON = withHalves
 	}
 	return p.Accumulate(event)
