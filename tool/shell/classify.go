@@ -120,8 +120,8 @@ func (a *analysis) stmt(s *syntax.Stmt) error {
 	if s.Background || s.Coprocess || s.Disown {
 		return errors.New("it runs a command in the background")
 	}
-	name, args := asWritten(s.Cmd)
-	return a.explainingRules(name, args, func() error { return a.redirected(s) })
+	hasRule := func() bool { return a.spellsRule(s) }
+	return a.explainingRules(hasRule, func() error { return a.redirected(s) })
 }
 
 // redirected follows a statement with its redirections.

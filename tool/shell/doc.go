@@ -88,7 +88,7 @@
 //   - operators, redirections, blocks, subshells, $(…) and <(…)
 //   - $f, ${f}, ${#f} and ${f[0]}, and ${f:-a}, ${f%.go} or ${f/a/b} with only plain text inside
 //   - braces such as {}, {a,b} and {1..9}, without quotes, variables or further braces in them
-//   - comments, a line that is continued after a space, and a line with only a backslash
+//   - comments, a line that is continued after a space, and a lone backslash above a command
 //
 // A command with any other text runs alone and needs approval, whatever [Allow] and [Overlap] say.
 // That includes here-documents, backquotes, arithmetic, and control characters other than tabs and
@@ -104,8 +104,8 @@
 //	a?, a[bc]      if such a name is not ASCII, because its length depends on the locale
 //
 // Bash 5.2 can skip the rest of a line after a substitution, so later lines cannot rely on a cd or
-// an assignment in that rest. After the line "n=$(ls); cd d", the line "cat a" gets a question.
-// Here, a loop or a block counts as one line.
+// an assignment there. After the line "n=$(ls); cd d", the line "cat a" gets a question. A command
+// that spans several lines, such as a loop, counts as one line.
 //
 // On macOS, a few more commands get a question, because its bash has version 3.2. The main case is a
 // list in braces within <(…), or within the inner quotes of "$(grep "a{2,3}")".

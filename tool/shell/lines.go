@@ -30,7 +30,7 @@ func (a *analysis) lineEndsBetween(s, next *syntax.Stmt) bool {
 		return true
 	}
 	between := a.command[s.Semicolon.Offset():next.Pos().Offset()]
-	continued := strings.Count(between, "\\\n")
+	continued := strings.Count(between, "\\\n") // checkForms refuses a comment that ends like this
 	return strings.Count(between, "\n") > continued
 }
 
@@ -43,7 +43,7 @@ func (a *analysis) substitution(stmts []*syntax.Stmt) error {
 	}
 	a.ifSkipped = new(common(earlier, a.scope))
 
-	if len(stmts) == 0 { // no statement counts, but copying the scope has taken time
+	if len(stmts) == 0 { // an empty one must cost a step too, because the scope was copied
 		return a.count(1)
 	}
 	return a.subshell(stmts...)

@@ -41,7 +41,8 @@ func programName(name string) string {
 
 // external follows a program, which cannot change the scope.
 func (a *analysis) external(name string, args []arg) error {
-	return a.explainingRules(name, args, func() error { return a.byName(name, args) })
+	hasRule := func() bool { return matches(a.allowed, name, args) }
+	return a.explainingRules(hasRule, func() error { return a.byName(name, args) })
 }
 
 // byName follows a program as a rule or the table describes it.

@@ -27,10 +27,11 @@ func (a *analysis) wrapper(name string, w wrapper, args []arg) error {
 	values, command := w.split(args)
 	for name == "env" && len(command) > 0 {
 		variable, value, ok := strings.Cut(command[0].text, "=")
+		a.rulesAreOff = a.rulesAreOff || ok
 		if !ok || !isHarmless(variable, value) {
 			break
 		}
-		command, a.rulesAreOff = command[1:], true
+		command = command[1:]
 	}
 	own := args[:len(args)-len(command)]
 	if len(command) == 0 || !allKnown(own) {
