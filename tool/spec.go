@@ -109,7 +109,7 @@ type Spec[In, Out any] struct {
 	// If a look-up returns an error, the call waits for all earlier calls, because one of them may
 	// create the missing record. It then tries again. If the second look-up fails too, or if no
 	// earlier call writes or has MakesCalls, the call is [NotRun] and the model reads the error.
-	// So one failure is usually final. To survive a brief outage, retry within the look-up.
+	// So a missing record needs no fallback. To survive a brief outage, retry within the look-up.
 	ClassifyContext func(ctx context.Context, in In) (plan.Call, error)
 
 	// ReadOnly says that no call of the tool changes anything. It matters to

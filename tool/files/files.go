@@ -262,8 +262,9 @@ func fail(rel string, err error) error {
 func explainMount(err error) error {
 	switch {
 	case errors.Is(err, syscall.EBUSY):
-		return fmt.Errorf("%w: a mount point cannot be moved, removed or replaced; to change a mounted "+
-			"file in place, write its new text to another file, and run cat OTHER > FILE", err)
+		return fmt.Errorf("%w: the call affects a mount point, which cannot be moved, removed or "+
+			"replaced; to change a mounted file in place, unless it is read-only, "+
+			"write its new text to another file, and run cat OTHER > FILE", err)
 	case errors.Is(err, syscall.EXDEV):
 		return fmt.Errorf("%w: this tool cannot move to another file system or mount, "+
 			"but the command mv can", err)

@@ -36,8 +36,8 @@ func TestTheAdviceAboutMountsWorks(t *testing.T) {
 			t.Cleanup(func() { assert.NoError(t, syscall.Unmount(at, syscall.MNT_DETACH)) })
 		}
 		assert.Contains(t, w.fails("edit", "path", "config", "old", "1", "new", "2"), "cat OTHER > FILE")
-		assert.Contains(t, w.fails("remove", "path", "config"), "a mount point cannot be")
-		assert.Contains(t, w.fails("move", "from", "volume", "to", "v"), "a mount point cannot be")
+		assert.Contains(t, w.fails("remove", "path", "config"), "a mount point")
+		assert.Contains(t, w.fails("move", "from", "volume", "to", "v"), "a mount point")
 		assert.Contains(t, w.fails("move", "from", "a", "to", "volume/new/a"), "the command mv")
 
 		ok[writeValue](w, "write", "path", "other", "content", "2")

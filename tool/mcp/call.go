@@ -210,8 +210,8 @@ func isUndelivered(err error) bool {
 	return answered && response.Code == undelivered
 }
 
-// logUndelivered tells the host why its transport has failed a call. The model does not get that
-// text, which can have a secret.
+// logUndelivered tells the host why its transport has failed a call. The model reads only of a lost
+// connection.
 func (s *server) logUndelivered(t *sdk.Tool, err error) {
 	if !isUndelivered(err) { // the session has ended, which gets one warning for all its calls
 		return

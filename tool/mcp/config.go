@@ -30,7 +30,8 @@ type Server struct {
 	Type    string // "sse" to try the transport of 2024 first; usually empty
 
 	// Transport makes the connection, for example to a server in this process. It is called again for each new connection.
-	// If it fails during a call, the model reads that the connection was lost, and Log gets the cause.
+	// If it fails during a call, the model reads its error, or only that the connection was lost. In
+	// the second case, Log gets the cause.
 	Transport func(ctx context.Context) (sdk.Transport, error) `json:"-"`
 
 	// Rules say what the calls use. A nil Rules stands for the rules of package tool/rules, if the Command starts a server that

@@ -110,7 +110,7 @@ func (h *Host) approve(ctx context.Context, q tool.Question) (tool.Answer, error
 	if errors.Is(err, screen.ErrNobody) {
 		h.unasked.Add(1)
 		if q.Call.Tool == h.shell {
-			err = fmt.Errorf("%w. %s", err, whatRunsUnasked(h.flags.Allow))
+			err = fmt.Errorf("%w.\n%s", err, whatRunsUnasked(h.flags.Allow)) // the screen shows one line
 		}
 	}
 	if answer.Allow && change != nil && q.Call.Tool.Name != "edit" { // which keeps other changes
@@ -130,6 +130,7 @@ func whatRunsUnasked(rules []string) string {
 	const byRule = "Nor do commands that begin with one of the prefixes below, unless the call has " +
 		"a variable, a substitution, a here-document, or a redirection to or from a file. " +
 		"Pass text as an argument in single quotes instead, which can span several lines. " +
+		"Background jobs need approval, and so can options with which a reading program writes. " +
 		"In a list or a pipe, each command must be such a read or have such a prefix"
 	// The rules come last, because package tool cuts the end off a very long text.
 	return fmt.Sprintf("%s. %s. Allowed prefixes: %q", reads, byRule, rules)
