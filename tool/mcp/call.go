@@ -132,7 +132,7 @@ func (s *server) send(ctx context.Context, t *sdk.Tool, params *sdk.CallToolPara
 		}
 		return nil, s.explain(err)
 	}
-	if s.Transport != nil && cause == nil { // a cancel makes a transport fail too
+	if cause == nil { // a cancel can make the transport fail before callTool has noticed it
 		s.logUndelivered(t, err)
 	}
 	if s.mayChange(t, params) {

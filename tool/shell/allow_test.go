@@ -23,7 +23,7 @@ func TestAllowedCommandsNeedNoApprovalButRunAlone(t *testing.T) {
 	root := newRoot(t)
 	rules := Allow("go test", "make 'all docs'", "./check")
 	for _, command := range []string{
-		"go test", `go  "test" -run 'A|B$' ./...`, "cd src && go test ./... 2>&1 | tail -5",
+		"go test", "env go test", `go  "test" -run 'A|B$' ./...`, "cd src && go test ./... 2>&1 | tail -5",
 		"timeout 60 go test >/dev/null; echo $?", `make "all docs" && ./check src/*.go`,
 	} {
 		assert.False(t, asks(t, root, command, rules), command)
