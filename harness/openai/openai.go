@@ -22,7 +22,8 @@
 //
 // Some gateways cut a stream between the two UTF-16 halves of an emoji. In the arguments of a call,
 // the halves are joined, and the call does not run if one is missing. In the model's text and
-// reasoning, each half becomes U+FFFD.
+// reasoning, each half becomes U+FFFD. So do the bytes of an event that are not valid UTF-8, even
+// in arguments.
 //
 // Programs that OpenAI hosts (programmatic tool calling) are not supported. Results do not name the
 // caller of their call, and a response that has only a program_output counts as an empty answer.

@@ -258,7 +258,7 @@ func fail(rel string, err error) error {
 }
 
 // explainMount adds a way out to the errors that mounts cause, which are common in containers. The
-// advice names cat, because sed -i, mv and BusyBox's cp replace a file, and fail as the tools do.
+// advice names cat, because sed -i and mv replace a file, and fail as the tools do.
 func explainMount(err error) error {
 	switch {
 	case errors.Is(err, syscall.EBUSY):

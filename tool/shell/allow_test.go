@@ -131,7 +131,7 @@ func TestTheReasonSaysWhyARuleDoesNotApply(t *testing.T) {
 		"go test $x": 1, "go test $(ls)": 1, "go test <a": 1, "go test >out.txt": 1, "CI=1 go test": 1,
 		"echo $x; go test": 1, "env LANG=C go test": 1, "read x; go test": 1, "make 'a b' $x": 1,
 		"timeout 5 go test $x": 1, "nice go test $x": 1, "go vet <a": 1, `cat "$x"; cat "$x"`: 1,
-		"env CI=1 go test": 1, "timeout 5 go test >out.txt": 1, "(cd src; go test) >out.txt": 1,
+		"/usr/bin/env CI=1 go test": 1, "timeout 5 go test >out.txt": 1, "(cd src; go test) >out.txt": 1,
 
 		"cat a && rm $x": 0, "rm cat $x": 0,
 		"go build $x": 0, "go build >out.txt": 0, "cat a; rm $x": 0, `ls "$x"; cat a`: 0, "ls | xargs go test": 0,

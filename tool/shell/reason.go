@@ -61,7 +61,7 @@ func (a *analysis) wordsSpellRule(words []*syntax.Word) bool {
 		if matches(a.allowed, programName(x.text), args[i+1:]) {
 			return true
 		}
-		_, isWrapped := wrappers[args[0].text]
+		_, isWrapped := wrappers[programName(args[0].text)]
 		if !isWrapped {
 			break
 		}
