@@ -190,7 +190,10 @@ func TestBashJudgesThePredictedArguments(t *testing.T) {
 
 // In this language, whatever is not a read creates a file whose name begins with M.
 var commandLanguage = language{
-	"<command>": {"<shell>", "<shell>", "<shell>", "<sed>", "<sed>", "<options>", "<options>", "<lines>", "sed '<hiding>' a"},
+	"<command>": {
+		"<shell>", "<shell>", "<shell>", "<shell>", "<shell>", "<lines>", "<sed>", "<sed>", "sed '<hiding>' a",
+		"<options>", "<options>", "<options>", "<options>",
+	},
 
 	"<lines>": {"x=-oM<separator><failing><separator>x=a<separator>sort $x a"},
 	"<failing>": {
@@ -228,7 +231,10 @@ var commandLanguage = language{
 	"<part>":    {"a", "", "<set>", "<odd>", "<odd>", "<odd><odd>"},
 	"<odd>":     {"a", "[", "]", "[]", "[^]", "[/]", "[][]", "[[:alpha:]", "[[:alpha:]]", `\`, `\/`, `\c`, `\n`, "\n", ",", ";", "é"},
 
-	"<options>": {"<program> <argument> <argument>", "<program> <argument> <argument> <argument>"},
+	"<options>": {
+		"<program>", "<program> a", // most longer ones are refused or fail
+		"<program> <argument> <argument>", "<program> <argument> <argument> <argument>",
+	},
 	"<argument>": {
 		"a", "a", "1", "M", "--", "-", "-oM", "-o M", "--output=M", "--out=M", "-fprint M", "'w M'", "-i", "-l z.zip",
 		`"$(echo --output=M)"`, "{,-oM}", "{-k,-oM}",
@@ -285,7 +291,7 @@ func TestProgramsJudgeWhatCountsAsARead(t *testing.T) {
 	succeeded := map[string]int{} // by their first word
 	rapid.Check(t, func(t *rapid.T) {
 		locale := drawLocale(t)
-		for _, command := range commands.texts(t, "<command>", 25) {
+		for _, command := range commands.texts(t, "<command>", 40) {
 			drawn++
 			if _, err := Classify(root, command); err != nil {
 				continue
