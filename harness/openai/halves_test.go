@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/go-json-experiment/json/jsontext"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -59,4 +60,12 @@ func TestACharacterThatIsCutArrivesWholeOrItsCallDoesNotRun(t *testing.T) {
 func TestTheEchoOfACallWithACutCharacterIsDropped(t *testing.T) {
 	stream := append(cutCall(`\ud83c|\udf89`), pieceEvent(1, "x", "write", `{"q":"🎉"}`), stop)
 	assert.Len(t, newScript(t, Config{API: Chat}, events(stream...)).step().Calls, 1)
+}
+
+func TestALoneHalfInAResponseIsNotReplaced(t *testing.T) {
+	body := strings.Replace(response, `"arguments":"{}"`, `"arguments":"{\"q\":\"a\ud83cb\"}"`, 1)
+	calls := newScript(t, Config{API: Responses}, whole(200, body)).step().Calls
+	require.Len(t, calls, 1)
+	assert.Contains(t, calls[0].Arguments, `a\ud83cb`)
+	assert.False(t, jsontext.Value(calls[0].Arguments).IsValid(), "only valid arguments run")
 }
