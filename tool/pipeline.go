@@ -33,9 +33,9 @@ type Pipeline struct {
 	Policy func(ctx context.Context, c *Invocation) (Verdict, error)
 
 	// Approve asks a person about a call for which the Policy has returned [Ask]. It should return
-	// when there is an answer, or when ctx is done. To answer later, return [ErrPending]. The
-	// questions of one session are asked one at a time. After any other error, the call does not
-	// run, and the model reads the first 2,000 bytes of that error.
+	// when there is an answer, or when ctx is done. To answer later, return [ErrPending]. After any
+	// other error, the call does not run, and the model reads the first 2,000 bytes of that error.
+	// The questions of one session are asked one at a time.
 	//
 	// Approve also gets the calls of tools that are [Spec.External]. Those do not wait for other
 	// questions, so with such tools Approve must be safe for concurrent use.

@@ -109,7 +109,7 @@ type Spec[In, Out any] struct {
 	// If a look-up returns an error, the call waits for all earlier calls, because one of them may
 	// create the missing record. It then tries again. If the second look-up fails too, or if no
 	// earlier call writes or has MakesCalls, the call is [NotRun] and the model reads the error.
-	// So a missing record needs no fallback. To survive a brief outage, retry within the look-up.
+	// So just return the error for a missing record, but retry within the look-up to survive an outage.
 	ClassifyContext func(ctx context.Context, in In) (plan.Call, error)
 
 	// ReadOnly says that no call of the tool changes anything. It matters to

@@ -141,10 +141,10 @@
 // an edit replaces the file as a whole, so other hard links to it keep the old text. If the process
 // is killed during the replacement, it can leave behind a temporary file named .keywave-*.tmp.
 //
-// A container into which a single file is mounted also keeps the old text after an edit outside it,
-// so mount the file's directory instead. Inside a container, the tools cannot replace, move or remove
-// such a file, nor move anything from one mount to another. Their errors name shell commands for
-// changing the file and for such a move.
+// To share a file with a container, mount its directory. A mount of the file alone stays attached to
+// the old file, so the container does not see an edit made outside. Inside the container, the tools
+// cannot replace, move or remove such a file, nor move anything from one mount to another. Their
+// errors name shell commands for changing the file and for such a move.
 //
 // The new file keeps the permissions of the old one. On Unix it also keeps the owner, and on Linux
 // and macOS the extended attributes. On Unix, the result says if any of these could not be kept,

@@ -221,7 +221,7 @@ func (a *analysis) apart(follow func() error) error {
 }
 
 func (a *analysis) subshell(stmts ...*syntax.Stmt) error {
-	// A substitution that fails within a subshell ends only that one.
+	// A substitution that fails within a subshell ends only the subshell, and skips nothing here.
 	outer := a.ifSkipped
 	defer func() { a.ifSkipped = outer }()
 	return a.apart(func() error { return a.stmts(stmts) })
@@ -256,7 +256,9 @@ func (a *analysis) maybe(follow func() error) error {
 func (a *analysis) repeat(follow func() error) error {
 	for {
 		before, rulesWereOff := a.scope, a.rulesAreOff
-		if err := a.maybe(follow); err != nil || a.equal(before) && a.rulesAreOff == rulesWereOff {
+		err := a.maybe(follow)
+		isUnchanged := a.equal(before) && a.rulesAreOff == rulesWereOff
+		if err != nil || isUnchanged {
 			return err
 		}
 	}

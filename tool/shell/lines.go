@@ -6,9 +6,9 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 )
 
-// Bash 5.2 prints a substitution that it has parsed, and parses that text again to run it. If that
-// fails, bash skips the rest of the line, with its assignments and its cd, and runs the next line.
-// Nobody knows all texts that fail in this way, so the analysis allows for it at each substitution.
+// Even a valid substitution can be a syntax error to bash 5.2, which runs its own rendering of the
+// text. The command then resumes at its next line, so a cd or an assignment in between is lost.
+// Nobody knows all texts that fail in this way, so the analysis expects it of any substitution.
 
 // lines follows the statements at the top of a command. To bash, a statement that spans several
 // lines, such as a loop, is a part of one line.

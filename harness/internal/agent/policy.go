@@ -110,7 +110,8 @@ func (h *Host) approve(ctx context.Context, q tool.Question) (tool.Answer, error
 	if errors.Is(err, screen.ErrNobody) {
 		h.unasked.Add(1)
 		if q.Call.Tool == h.shell {
-			err = fmt.Errorf("%w.\n%s", err, whatRunsUnasked(h.flags.Allow)) // the screen shows one line
+			// The screen shows only the first line of an error, so the person is spared this advice.
+			err = fmt.Errorf("%w.\n%s", err, whatRunsUnasked(h.flags.Allow))
 		}
 	}
 	if answer.Allow && change != nil && q.Call.Tool.Name != "edit" { // which keeps other changes

@@ -41,10 +41,11 @@ func IsWholeServer(c plan.Claim) bool {
 	return c.Tree && c.Access == plan.Write && strings.HasPrefix(c.Key, serverKeys)
 }
 
-var serverKey = regexp.MustCompile(`^` + serverKeys + `[0-9a-f]{16}`)
+// hashedKey matches the digest too, because a user's rule can have a key such as server/7.
+var hashedKey = regexp.MustCompile(`^` + serverKeys + `[0-9a-f]{16}`)
 
 // IsOnServer reports whether a claim is on the key of a server, or on one below it.
-func IsOnServer(c plan.Claim) bool { return serverKey.MatchString(c.Key) }
+func IsOnServer(c plan.Claim) bool { return hashedKey.MatchString(c.Key) }
 
 // identify sets the key of the server, and the prefix of the keys in its rules. Processes of
 // different releases compare these keys, so those of the scope Machine must never change.

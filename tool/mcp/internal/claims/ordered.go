@@ -9,8 +9,8 @@ import (
 )
 
 // An ordered read has readOnlyHint, but changes what the next read finds: it waits for a page, or
-// switches a connection. Only its name gives it away. A miss is no worse than a direct connection,
-// but a wrong guess can make calls time out, so these lists are short.
+// switches a connection. Only its name gives it away. These lists are short, because a wrong guess
+// can make the calls after it time out.
 var (
 	switchWords = []string{"activate", "connect", "disconnect", "start", "switch"}
 	waitWords   = []string{"sleep", "wait"}
