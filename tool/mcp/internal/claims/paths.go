@@ -42,7 +42,7 @@ func (s *Server) findDirectories() {
 	if c.URL != "" {
 		return
 	}
-	words := s.resolvedCommand()
+	words := withoutNpxPrefix(s.resolvedCommand())
 	for i := 1; i < len(words); i++ {
 		isDir := d.add(s.absolute(words[i]))
 		if isDir && d.needsOne && isFilesystem(Shipped(words[:i])) {
@@ -53,7 +53,7 @@ func (s *Server) findDirectories() {
 	onlyGiven := isFilesystem(Shipped(words)) || isFilesystem(c.Rules) && len(d.bases) == 0
 	if !onlyGiven {
 		d.add(c.Dir)
-		s.addFlagDirectories()
+		s.addFlagDirectories(words)
 		return
 	}
 	d.fallback = []string{c.Dir}
@@ -62,8 +62,8 @@ func (s *Server) findDirectories() {
 
 // addFlagDirectories adds the directories in arguments such as --root=DIR. The filesystem server
 // has no such flags, so in its command they belong to a launcher, as --cache=DIR does to npx.
-func (s *Server) addFlagDirectories() {
-	for _, word := range s.config.Command {
+func (s *Server) addFlagDirectories(words []string) {
+	for _, word := range words {
 		flag, value, hasValue := strings.Cut(word, "=")
 		if hasValue && strings.HasPrefix(flag, "-") {
 			dir := s.expandHome(value)
