@@ -38,8 +38,32 @@ func failure(c *session.Call) string {
 	if c.Result == nil || !c.Result.IsError || c.Postponed() {
 		return ""
 	}
-	first, _, _ := strings.Cut(strings.TrimSpace(c.Result.Text()), "\n")
-	return fmt.Sprintf("%.300s", command.Line(strings.TrimSuffix(first, " It returned:")))
+	text := strings.TrimSpace(c.Result.Text())
+	first, _, _ := strings.Cut(text, "\n")
+	isRefusal := !c.Result.Code.MayHaveRun() && strings.HasSuffix(text, refusalEnd)
+	if isRefusal && strings.Contains(first, " (") {
+		return shortRefusal(text)
+	}
+	return failureLine(strings.TrimSuffix(first, " It returned:"))
+}
+
+func failureLine(text string) string { return fmt.Sprintf("%.300s", command.Line(text)) }
+
+// refusalEnd follows the reason why a call was not run. A log has that reason only within this text.
+const refusalEnd = "). Nothing was done."
+
+// shortRefusal cuts the reason in a refusal instead of its end, so that it remains a whole sentence.
+func shortRefusal(text string) string {
+	start := strings.TrimSuffix(text, refusalEnd)
+	first, _, hasMoreLines := strings.Cut(start, "\n")
+	if hasMoreLines {
+		first = strings.TrimRight(first, ".\r")
+	}
+	line := failureLine(first)
+	if line != command.Line(first) {
+		line += "…"
+	}
+	return line + refusalEnd
 }
 
 func failed(c *session.Call) bool {
