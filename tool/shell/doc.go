@@ -23,6 +23,17 @@
 // On Linux, the text of a command must be shorter than 128 KiB. On macOS, the limit is 1 MiB for
 // the command and the environment together.
 //
+// # How long a command can run
+//
+// A command is ended after 2 minutes, or after the time that [Timeout] sets. But the model can ask
+// for up to a day with the argument timeout, and conflicting calls then wait that long for a command
+// that hangs. To set a limit that the model cannot raise, give each command's context a deadline in
+// a [tool.Middleware], as the example TimeLimit does.
+//
+// The argument always counts as seconds, although some models mean milliseconds. If it is a multiple
+// of 1,000 and exceeds an hour, the text of the result reminds the model of the unit. The value that
+// a program gets has no such notice.
+//
 // # Results
 //
 // The model reads the output, of which the first and the last 16 KiB are kept. A nonzero exit code

@@ -56,6 +56,7 @@ func Overlap(commands ...string) Option {
 }
 
 // Timeout bounds the time of a command that does not ask for more or less. The default is 2 minutes.
+// To bound all commands, see "How long a command can run" in the package documentation.
 func Timeout(d time.Duration) Option { return func(o *options) { o.timeout = d } }
 
 // LeaseTime is for a domain whose leases expire after d, as those of package exec/line do. A host
@@ -67,6 +68,22 @@ func LeaseTime(d time.Duration) Option { return func(o *options) { o.leaseTime =
 type arguments struct {
 	Command string `json:"command" jsonschema:"a bash command; each call starts in the same directory, and what it leaves in the background ends with it"`
 	Timeout int    `json:"timeout,omitempty" jsonschema:"seconds after which the command is ended"`
+}
+
+// timeout returns the time that the call asks for, but at most a day.
+func (in arguments) timeout() time.Duration {
+	return time.Duration(min(in.Timeout, 24*60*60)) * time.Second
+}
+
+// unitNotice returns a line for a model that seems to give its timeout in milliseconds, or "". The
+// value still counts as seconds, because a long job can really need hours.
+func (in arguments) unitNotice() string {
+	looksLikeMilliseconds := in.Timeout > 60*60 && in.Timeout%1000 == 0
+	if !looksLikeMilliseconds {
+		return ""
+	}
+	const format = "\n[The argument timeout is in seconds, not milliseconds, so %d counted as %v.]"
+	return fmt.Sprintf(format, in.Timeout, in.timeout())
 }
 
 // New returns a tool named shell that runs bash commands in the root. It needs the root until its last call has ended.
@@ -86,17 +103,22 @@ func New(root *keys.Root, opts ...Option) (*tool.Tool, error) {
 		Run: func(ctx context.Context, in arguments) (output, error) {
 			o := o
 			if in.Timeout > 0 {
-				o.timeout = time.Duration(min(in.Timeout, 24*60*60)) * time.Second
+				o.timeout = in.timeout()
 			}
 			if call := tool.InvocationOf(ctx); call != nil && call.Class.Exclusive() {
 				// Scripts rely on git status to refresh the index, as before git diff-index.
 				o.env = []string{"GIT_OPTIONAL_LOCKS=" + cmp.Or(os.Getenv("GIT_OPTIONAL_LOCKS"), "1")}
 			}
-			return run(ctx, bash, root.Name(), in.Command, o)
+			out, err := run(ctx, bash, root.Name(), in.Command, o)
+			notice := in.unitNotice()
+			if err != nil && notice != "" { // with such a timeout, only a cancel ends a hung command
+				err = fmt.Errorf("%w%s", err, notice)
+			}
+			return out, err
 		},
 		Failed: output.killed,
-		Render: func(_ arguments, out output) []tool.Block {
-			return []tool.Block{{Text: out.text()}}
+		Render: func(in arguments, out output) []tool.Block {
+			return []tool.Block{{Text: out.text() + in.unitNotice()}}
 		},
 	})
 }

@@ -63,6 +63,21 @@ func TestShell(t *testing.T) {
 	}
 }
 
+func TestATimeoutThatLooksLikeMillisecondsGetsANotice(t *testing.T) {
+	const notice = "\n[The argument timeout is in seconds, not milliseconds, so "
+	root := newRoot(t)
+	for timeout, want := range map[int]string{
+		3000:   "",
+		7200:   "",
+		4000:   notice + "4000 counted as 1h6m40s.]",
+		120000: notice + "120000 counted as 24h0m0s.]",
+	} {
+		r := runCommand(t, t.Context(), root, arguments{Command: "printf a; exit 3", Timeout: timeout})
+		assert.Equal(t, "a\n[exit code 3]"+want, r.Text())
+		assert.NotContains(t, string(r.Value), "milliseconds")
+	}
+}
+
 func TestLongOutputKeepsItsEnds(t *testing.T) {
 	ostest.NeedPrograms(t, "seq")
 	r := runCommand(t, t.Context(), newRoot(t), arguments{Command: "echo first; seq 100000; echo last"})
