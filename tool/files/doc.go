@@ -15,6 +15,9 @@
 // Only the path of a directory may have a slash at its end. A call fails if it would make, change,
 // move or remove a file or a link under a name such as "backup/". Its error suggests another path.
 //
+// A recursive remove can fail halfway, for example at a mount or a read-only directory. Its error
+// then begins with the number of files that are gone, which can include those within the mount.
+//
 // # Calls that overlap
 //
 // The calls of a message give the same results, and leave the same files, as if they ran one by

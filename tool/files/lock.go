@@ -22,7 +22,9 @@ var placing = semaphore.NewWeighted(1)
 // lockPatience is how long a call waits for another process, which may be suspended.
 const lockPatience = 30 * time.Second
 
-var errLocked = errors.New("another process keeps its directory locked; nothing was changed")
+const lockedReason = "another process keeps its directory locked"
+
+var errLocked = errors.New(lockedReason + "; nothing was changed")
 
 // locked calls change while no file tool of any process changes the names in the directories. The
 // locks are on directories, because a file is replaced or does not exist yet, and a lock file would

@@ -51,5 +51,19 @@ func TestTheAdviceAboutMountsWorks(t *testing.T) {
 		ok[writeValue](host, "edit", "path", "volume/new/a", "old", "a", "new", "b")
 		assert.Equal(t, "b", w.text("volume/new/a"), "a mounted directory shows an edit")
 		assert.Equal(t, "2", w.text("config"), "a mounted file does not")
+
+		emptied := w.fails("remove", "path", "volume", "recursive", true)
+		assert.Regexp(t, "^removed 1 file, and then failed: volume: .*a mount point", emptied)
+	})
+}
+
+func TestARemoveCountsOnlyTheFilesThatAreGone(t *testing.T) {
+	inOwnMounts(t, func() {
+		w := newWorld(t, "d/a = A", "d/b = B", "d/c = C")
+		mounted := filepath.Join(w.dir, "d/b")
+		require.NoError(t, syscall.Mount(mounted, mounted, "", syscall.MS_BIND, ""))
+		t.Cleanup(func() { assert.NoError(t, syscall.Unmount(mounted, syscall.MNT_DETACH)) })
+		assert.Regexp(t, "^removed 1 file,", w.fails("remove", "path", "d", "recursive", true))
+		assert.True(t, w.exists("d/c"))
 	})
 }

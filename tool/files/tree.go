@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path"
@@ -13,6 +14,7 @@ import (
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
+	"github.com/keywave-go/keywave/tool/internal/effect"
 	"github.com/keywave-go/keywave/tool/keys"
 )
 
@@ -185,17 +187,9 @@ func (w *workspace) remove(ctx context.Context, in *removeArgs) (v treeValue, er
 	call := tool.InvocationOf(ctx)
 	info, err := w.removable(ctx, call, p, in.Recursive)
 	recursive := err == nil && in.Recursive && info.IsDir()
+	removed := 0
 	if recursive { // RemoveAll does not stop when ctx is done or the lease is lost
-		err = w.walk(ctx, p.Rel, func(rel string, mode fs.FileMode) error {
-			err := exec.LeaseError(ctx)
-			if err == nil && !mode.IsDir() {
-				err = w.root.Remove(rel)
-			}
-			if errors.Is(err, fs.ErrNotExist) {
-				return nil
-			}
-			return err
-		})
+		removed, err = w.removeFiles(ctx, p.Rel)
 	}
 	remove := func() error {
 		if err := w.mustBeSeen(ctx, call, p, absent); err != nil { // again, now with the lock
@@ -212,11 +206,43 @@ func (w *workspace) remove(ctx context.Context, in *removeArgs) (v treeValue, er
 	if err == nil { // without the lock, an edit that has checked the file would bring it back
 		err = outlastReaders(ctx, func() error { return w.locked(ctx, remove, path.Dir(p.Rel)) })
 	}
+	if err != nil && removed > 0 {
+		effect.Report(ctx) // so that the model reads the error even if a program catches it
+		return v, failHalfway(p.Rel, removed, err)
+	}
 	if err != nil {
 		return v, fail(p.Rel, err)
 	}
 	w.moveVersions(p.Key, "")
 	return treeValue{Path: p.Rel, done: "removed"}, nil
+}
+
+// removeFiles removes all but the directories below dir. It stops at the first error.
+func (w *workspace) removeFiles(ctx context.Context, dir string) (removed int, err error) {
+	err = w.walk(ctx, dir, func(rel string, mode fs.FileMode) error {
+		err := exec.LeaseError(ctx)
+		if err != nil || mode.IsDir() {
+			return err
+		}
+		err = w.root.Remove(rel)
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		if err == nil {
+			removed++
+		}
+		return err
+	})
+	return removed, err
+}
+
+// failHalfway is like [fail], for a call that has already removed files. Their number comes first,
+// because the screen and codemode cut the end off a long error.
+func failHalfway(rel string, removed int, err error) error {
+	if errors.Is(err, errLocked) { // its text says that nothing was changed
+		err = errors.New(lockedReason)
+	}
+	return fmt.Errorf("removed %s, and then failed: %w", count(removed, "file"), fail(rel, err))
 }
 
 func (w *workspace) makeDirectory(ctx context.Context, in *makeArgs) (v treeValue, err error) {
