@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat d3fbcd9526a3b63282781028dd0d6bf9774e86f1 $(MODULES)
+	.ci/compat c6c02543ab89ff9a0a5628507455178abbcdbc03 $(MODULES)
