@@ -13,6 +13,9 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
+// marker lets your page tell a note from the user's words. Refuse messages that begin with it.
+const marker = "[note] "
+
 // reportJob is called by the webhook of a job. It returns what the model tells the user.
 func reportJob(ctx context.Context, path string, config harness.Config, report string) (answer string, err error) {
 	err = session.Lead(ctx, path, func(ctx context.Context, log *session.Log) error {
@@ -20,7 +23,7 @@ func reportJob(ctx context.Context, path string, config harness.Config, report s
 		if err != nil {
 			return err
 		}
-		if err := agent.Note(report); err != nil {
+		if err := agent.Note(marker + report); err != nil {
 			return err
 		}
 		answer, err = agent.Continue(ctx)
@@ -85,5 +88,5 @@ func Example_longJob() {
 	// Output:
 	// Export 17 has started. Its report will come in a later message.
 	// I have read: How is it going?
-	// I have read: Export 17 is done: orders.csv <nil>
+	// I have read: [note] Export 17 is done: orders.csv <nil>
 }

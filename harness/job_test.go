@@ -46,5 +46,5 @@ func TestTheReportOfAJobOutlivesAPauseAndACancel(t *testing.T) {
 	answer, err := reportJob(north, path, config, "third")
 	require.NoError(t, err)
 	assert.Equal(t, "Done.", answer)
-	assert.Equal(t, "second\nthird", last.Text())
+	assert.Equal(t, "[note] second\n[note] third", last.Text())
 }

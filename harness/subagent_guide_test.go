@@ -186,9 +186,6 @@ func backgroundTool(t *testing.T, pipeline *tool.Pipeline, requests *requests, r
 	})
 }
 
-// marker lets your page tell a note from the user's words. Refuse messages that begin with it.
-const marker = "[note] "
-
 // reportSubAgent returns what the model tells the user. After a stop, it only stores the report.
 func reportSubAgent(stoppable context.Context, path string, config harness.Config, report string) (answer string, err error) {
 	err = session.Lead(context.WithoutCancel(stoppable), path, func(ctx context.Context, log *session.Log) error {
