@@ -28,17 +28,21 @@ func TestAPrefixHoldsUpOtherProjectsOnlyIfTheServerCanWorkThere(t *testing.T) {
 		"npm exec --prefix=~ -- name -w":         false,
 		"npm --prefix ~ x name":                  false,
 		"npx --prefix ~ mcp-server-filesystem .": false,
+		"npm exec name --prefix=~":               false,
+		"npx --prefix=~ --prefix=.. name":        false,
+		"npm":                                    false,
 		"npx --prefix":                           false,
 		"npm --prefix=~ start":                   true,
 		"npm --prefix ~ run exec":                true,
 		"npm exec --prefix=~ -w part name":       true,
 		"npx --workspace=part --prefix=~ name":   true,
+		"npm exec name -- --prefix=~":            true,
 		"npx name --prefix=~":                    true,
 		"npx x --prefix=~":                       true,
 		"npx --prefix=~ name --root=~":           true,
 		"npx --prefix ~ name ~":                  true,
 		"npx -y -p package npm --prefix=~ start": true,
-		"server --prefix=~":                      true,
+		"server exec --prefix=~":                 true,
 	} {
 		byRule := rules.Rules{"search": rules.ReadsPath("path")}
 		s := open(t, Config{Command: strings.Fields(command), Dir: mine, Home: home, Rules: byRule})
