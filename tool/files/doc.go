@@ -15,8 +15,9 @@
 // Only the path of a directory may have a slash at its end. A call fails if it would make, change,
 // move or remove a file or a link under a name such as "backup/". Its error suggests another path.
 //
-// A recursive remove can fail halfway, for example at a mount or a read-only directory. Its error
-// then begins with the number of files that are gone, which can include those within the mount.
+// A recursive remove can fail halfway, for example at a mount or a read-only directory. If files
+// are gone by then, even from within the mount, its error begins with their number. It does not
+// count directories.
 //
 // # Calls that overlap
 //

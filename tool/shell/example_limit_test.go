@@ -28,7 +28,8 @@ func limitCommands(limit time.Duration) tool.Middleware {
 			}
 			// The error has the output so far. The code lets the model learn of the timeout
 			// even if a program catches the error.
-			result = tool.Text("The command was ended, and may have had an effect.\n" + err.Error())
+			const format = "The command was ended after %v, and may have had an effect.\n%v"
+			result = tool.Text(fmt.Sprintf(format, limit, err))
 			result.Code = tool.TimedOut
 			return result, nil
 		}
@@ -56,6 +57,6 @@ func Example_timeLimit() {
 	}
 	fmt.Println(results[0].Code, results[0].Text())
 	// Output:
-	// TIMED_OUT The command was ended, and may have had an effect.
+	// TIMED_OUT The command was ended after 100ms, and may have had an effect.
 	// no command may run for more than 100ms
 }

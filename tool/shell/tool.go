@@ -82,7 +82,7 @@ func (in arguments) unitNotice() string {
 	if !looksLikeMilliseconds {
 		return ""
 	}
-	const format = "\n[The argument timeout is in seconds, not milliseconds, so %d counted as %v.]"
+	const format = "\n[The argument timeout is in seconds, not milliseconds, so %d asks for %v.]"
 	return fmt.Sprintf(format, in.Timeout, in.timeout())
 }
 

@@ -69,8 +69,8 @@ func TestATimeoutThatLooksLikeMillisecondsGetsANotice(t *testing.T) {
 	for timeout, want := range map[int]string{
 		3000:   "",
 		7200:   "",
-		4000:   notice + "4000 counted as 1h6m40s.]",
-		120000: notice + "120000 counted as 24h0m0s.]",
+		4000:   notice + "4000 asks for 1h6m40s.]",
+		120000: notice + "120000 asks for 24h0m0s.]",
 	} {
 		r := runCommand(t, t.Context(), root, arguments{Command: "printf a; exit 3", Timeout: timeout})
 		assert.Equal(t, "a\n[exit code 3]"+want, r.Text())

@@ -56,11 +56,11 @@ const refusalEnd = "). Nothing was done."
 func shortRefusal(text string) string {
 	start := strings.TrimSuffix(text, refusalEnd)
 	first, _, hasMoreLines := strings.Cut(start, "\n")
-	if hasMoreLines {
-		first = strings.TrimRight(first, ".\r")
-	}
 	line := failureLine(first)
-	if line != command.Line(first) {
+	switch {
+	case hasMoreLines && strings.HasSuffix(line, "."):
+		line = strings.TrimSuffix(line, ".")
+	case hasMoreLines || line != command.Line(first):
 		line += "…"
 	}
 	return line + refusalEnd
