@@ -33,6 +33,9 @@ archives:
       - {src: .dist/THIRD_PARTY_LICENSES, strip_parent: true}
       - {src: .dist/README, dst: README.md}
       - {src: .dist/MCP, dst: MCP.md}
+      - {src: .dist/MCP-RULES, dst: MCP-RULES.md}
+      - {src: .dist/MCP-FAILURES, dst: MCP-FAILURES.md}
+      - {src: .dist/MCP-CONFIG, dst: MCP-CONFIG.md}
       - {src: .dist/CLIENTS, dst: CLIENTS.md}
 
 snapshot:

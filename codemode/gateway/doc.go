@@ -87,7 +87,7 @@
 //
 // # Limits
 //
-// MCP.md in harness/cmd/keywave lists the limits. For these limits, a call counts as running until
+// MCP-FAILURES.md in harness/cmd/keywave lists the limits. For these, a call counts as running until
 // the client has read its result. With a [sdk.StdioTransport] or [sdk.IOTransport], bad input is
 // treated as package tool/mcp/relay describes.
 package gateway

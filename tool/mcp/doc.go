@@ -93,7 +93,7 @@
 // If the process of a server ends, the Client starts it again after a pause. Until then, calls of
 // its tools fail. A call that may have run is never repeated: if the connection ends meanwhile, its
 // result says that it may have had an effect. If a result is too large, only its call fails.
-// MCP.md in harness/cmd/keywave has the limits.
+// MCP-FAILURES.md in harness/cmd/keywave has the limits.
 //
 // A new session or process lacks what earlier calls have selected or opened, such as a project. Calls
 // still run there, and the first result that the server sends gets a note that warns the model. In a

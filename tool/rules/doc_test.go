@@ -82,7 +82,7 @@ func TestAVeryLongNumericIDClaimsWhatTheDocSays(t *testing.T) {
 }
 
 func TestTheMCPManualsRulesForTasksKeepReadsAndWritesApart(t *testing.T) {
-	page, err := os.ReadFile("../../harness/cmd/keywave/MCP.md")
+	page, err := os.ReadFile("../../harness/cmd/keywave/MCP-RULES.md")
 	require.NoError(t, err)
 	blocks := regexp.MustCompile("(?s)```jsonc\n(.*?)```").FindAllStringSubmatch(string(page), 2)
 	require.Len(t, blocks, 2)
@@ -107,7 +107,7 @@ func TestTheMCPManualsRulesForTasksKeepReadsAndWritesApart(t *testing.T) {
 }
 
 func TestTheMCPManualsListOfRulesClaimsWhatItsCommentsSay(t *testing.T) {
-	page, err := os.ReadFile("../../harness/cmd/keywave/MCP.md")
+	page, err := os.ReadFile("../../harness/cmd/keywave/MCP-RULES.md")
 	require.NoError(t, err)
 	block := regexp.MustCompile("(?s)What a rule can say\\s+```jsonc\n(.*?)```").FindSubmatch(page)
 	require.NotNil(t, block)
@@ -133,4 +133,24 @@ func TestTheMCPManualsListOfRulesClaimsWhatItsCommentsSay(t *testing.T) {
 	}
 	assert.Subset(t, tried, slices.Collect(maps.Keys(declared)))
 	assert.True(t, declared["stop_job"].Immediate)
+}
+
+func TestTheRulesOnTheFirstMCPPageClaimWhatItSays(t *testing.T) {
+	page, err := os.ReadFile("../../harness/cmd/keywave/MCP.md")
+	require.NoError(t, err)
+	block := regexp.MustCompile("(?s)```jsonc\n(.*?)```").FindSubmatch(page)
+	require.NotNil(t, block)
+	example := parse(t, string(block[1]))
+	for _, name := range []string{"insert-many", "update-many"} {
+		assert.Equal(t, "write db/orders", said(example, "", name, `{"collection": "orders"}`))
+	}
+
+	var remedies []string
+	for _, cell := range regexp.MustCompile("\\| `({.*})`").FindAllSubmatch(page, -1) {
+		declared := parse(t, string(cell[1]))
+		for name := range declared {
+			remedies = append(remedies, said(declared, "", name, `{"id": 7}`))
+		}
+	}
+	assert.Equal(t, []string{"write tasks/7", "write tasks/...", "exclusive", "exclusive", "free"}, remedies)
 }

@@ -27,7 +27,7 @@ type mcpCommand struct {
 	Explain bool     `help:"Print how each tool is classified and why, and exit."`
 
 	Scope      mcp.Scope     `enum:"client,directory,machine" default:"machine" placeholder:"WHO" help:"Who shares the server: client, directory or machine."`
-	CancelWait time.Duration `hidden:"" default:"30s" help:"How long calls wait for a cancelled change."`
+	CancelWait time.Duration `default:"30s" help:"How long calls wait for a cancelled write."`
 
 	Gateway gatewayCommand `embed:""`
 }

@@ -163,8 +163,10 @@ func TestRelayRefusesWrongCommandLines(t *testing.T) {
 }
 
 func TestRelayManualHasValidExamples(t *testing.T) {
-	page, err := os.ReadFile("MCP.md")
-	require.NoError(t, err)
+	var page []byte
+	for _, name := range []string{"MCP.md", "MCP-RULES.md", "MCP-CONFIG.md"} {
+		page = append(page, contentOf(t, ".", name)...)
+	}
 	blocks := regexp.MustCompile("(?s)```(jsonc?)\n(.*?)```").FindAllSubmatch(page, -1)
 	require.NotEmpty(t, blocks)
 	for _, block := range blocks {
@@ -174,5 +176,13 @@ func TestRelayManualHasValidExamples(t *testing.T) {
 			_, err := rules.Parse(block[2])
 			assert.NoError(t, err)
 		}
+	}
+}
+
+func TestRelayHelpListsTheFlagsOfTheFirstPage(t *testing.T) {
+	help, err := keywave(t, "mcp", "--help")
+	require.NoError(t, err)
+	for _, flag := range []string{"--cancel-wait=30s", "--scope", "--rules", "--explain"} {
+		assert.Contains(t, help, flag)
 	}
 }

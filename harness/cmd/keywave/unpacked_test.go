@@ -53,7 +53,10 @@ func TestUnpackedBinaryRunsAMessage(t *testing.T) {
 func TestUnpackedManualsHaveNoDeadLinks(t *testing.T) {
 	link := regexp.MustCompile(`(?:\]\(|src="|srcset=")([^)"#]+)`)
 	inRepository := regexp.MustCompile(`^https://github.com/keywave-go/keywave/(?:blob|raw)/\w+/(.*)`)
-	for _, page := range []string{"README.md", "MCP.md", "CLIENTS.md"} {
+	pages, err := filepath.Glob("*.md")
+	require.NoError(t, err)
+	require.NotEmpty(t, pages)
+	for _, page := range pages {
 		for _, found := range link.FindAllStringSubmatch(contentOf(t, unpackedDir(t), page), -1) {
 			target := found[1]
 			if path := inRepository.FindStringSubmatch(target); path != nil {

@@ -6,7 +6,8 @@
 //
 // Messages are passed on byte for byte, so the relay works with methods, members and versions of
 // the protocol that it does not know. Calls also wait for those of the user's other processes; see
-// package exec/machine. MCP.md in harness/cmd/keywave has the rules and the limits.
+// package exec/machine. In harness/cmd/keywave, MCP.md has the set-up, MCP-RULES.md the rules, and
+// MCP-FAILURES.md the limits.
 //
 // # Waits
 //

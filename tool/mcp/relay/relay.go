@@ -17,7 +17,7 @@ import (
 	"github.com/keywave-go/keywave/tool/mcp/internal/order"
 )
 
-// MCP.md states these limits.
+// MCP-FAILURES.md states these limits.
 const (
 	maxBytes    = 128 << 20        // of a message, and of each outbox
 	maxRequests = 10_000           // without a response
