@@ -56,6 +56,7 @@ const refusalEnd = "). Nothing was done."
 func shortRefusal(text string) string {
 	start := strings.TrimSuffix(text, refusalEnd)
 	first, _, hasMoreLines := strings.Cut(start, "\n")
+	first = strings.TrimSuffix(first, "\r")
 	line := failureLine(first)
 	switch {
 	case hasMoreLines && strings.HasSuffix(line, "."):

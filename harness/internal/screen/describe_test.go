@@ -32,6 +32,7 @@ func TestARefusalIsShownAsAWholeSentence(t *testing.T) {
 	for reason, want := range map[string]string{
 		"Too much.":                "Too much.",
 		"too much.\nPay less":      "too much",
+		"too much.\r\nPay less":    "too much",
 		"too much:\n7":             "too much:…",
 		strings.Repeat("long", 90): strings.Repeat("long", 66) + "…",
 	} {
