@@ -70,11 +70,6 @@ type arguments struct {
 	Timeout int    `json:"timeout,omitempty" jsonschema:"seconds after which the command is ended"`
 }
 
-// timeout returns the time that the call asks for, but at most a day.
-func (in arguments) timeout() time.Duration {
-	return time.Duration(min(in.Timeout, 24*60*60)) * time.Second
-}
-
 // unitNotice returns a line for a model that seems to give its timeout in milliseconds, or "". The
 // value still counts as seconds, because a long job can really need hours.
 func (in arguments) unitNotice() string {
@@ -82,8 +77,8 @@ func (in arguments) unitNotice() string {
 	if !looksLikeMilliseconds {
 		return ""
 	}
-	const format = "\n[The argument timeout is in seconds, not milliseconds, so %d asks for %v.]"
-	return fmt.Sprintf(format, in.Timeout, in.timeout())
+	const format = "\n[The argument timeout is in seconds, not milliseconds. For %d ms, pass %d.]"
+	return fmt.Sprintf(format, in.Timeout, in.Timeout/1000)
 }
 
 // New returns a tool named shell that runs bash commands in the root. It needs the root until its last call has ended.
@@ -103,7 +98,7 @@ func New(root *keys.Root, opts ...Option) (*tool.Tool, error) {
 		Run: func(ctx context.Context, in arguments) (output, error) {
 			o := o
 			if in.Timeout > 0 {
-				o.timeout = in.timeout()
+				o.timeout = time.Duration(min(in.Timeout, 24*60*60)) * time.Second
 			}
 			if call := tool.InvocationOf(ctx); call != nil && call.Class.Exclusive() {
 				// Scripts rely on git status to refresh the index, as before git diff-index.

@@ -64,13 +64,13 @@ func TestShell(t *testing.T) {
 }
 
 func TestATimeoutThatLooksLikeMillisecondsGetsANotice(t *testing.T) {
-	const notice = "\n[The argument timeout is in seconds, not milliseconds, so "
+	const notice = "\n[The argument timeout is in seconds, not milliseconds. "
 	root := newRoot(t)
 	for timeout, want := range map[int]string{
 		3000:   "",
 		7200:   "",
-		4000:   notice + "4000 asks for 1h6m40s.]",
-		120000: notice + "120000 asks for 24h0m0s.]",
+		4000:   notice + "For 4000 ms, pass 4.]",
+		120000: notice + "For 120000 ms, pass 120.]",
 	} {
 		r := runCommand(t, t.Context(), root, arguments{Command: "printf a; exit 3", Timeout: timeout})
 		assert.Equal(t, "a\n[exit code 3]"+want, r.Text())
