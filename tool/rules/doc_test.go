@@ -141,14 +141,17 @@ func TestTheRulesOnTheFirstMCPPageClaimWhatItSays(t *testing.T) {
 	block := regexp.MustCompile("(?s)```jsonc\n(.*?)```").FindSubmatch(page)
 	require.NotNil(t, block)
 	example := parse(t, string(block[1]))
-	for _, name := range []string{"insert-many", "update-many"} {
-		assert.Equal(t, "write db/orders", said(example, "", name, `{"collection": "orders"}`))
+	for name, want := range map[string]string{
+		"insert-many": "write db/orders", "update-many": "write db/orders", "aggregate-db": "exclusive",
+	} {
+		assert.Equal(t, want, said(example, "", name, `{"collection": "orders"}`))
 	}
 
 	var remedies []string
 	for _, cell := range regexp.MustCompile("\\| `({.*})`").FindAllSubmatch(page, -1) {
 		declared := parse(t, string(cell[1]))
 		for name := range declared {
+			assert.Equal(t, name == "stop_job", declared[name].Immediate)
 			remedies = append(remedies, said(declared, "", name, `{"id": 7}`))
 		}
 	}

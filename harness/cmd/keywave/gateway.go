@@ -20,7 +20,7 @@ import (
 
 // gatewayCommand is the form of keywave mcp that offers several servers as one.
 type gatewayCommand struct {
-	Config string   `placeholder:"FILE" help:"A client's file with servers; see MCP-CONFIG.md."`
+	Config string   `placeholder:"FILE" help:"An MCP client's configuration, with its servers."`
 	Allow  []string `placeholder:"TOOL" help:"Let programs call this tool that writes, such as files__edit_file. The client no longer sees it."`
 	Deny   []string `placeholder:"TOOL" help:"Do not let programs call this tool that only reads. The client sees it instead."`
 	Dir    string   `hidden:"" help:"Directory for the state that keeps clients apart."`

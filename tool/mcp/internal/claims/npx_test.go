@@ -34,7 +34,7 @@ func TestAPrefixHoldsUpOtherProjectsOnlyIfTheServerCanWorkThere(t *testing.T) {
 		"npx --prefix":                           false,
 		"npm --prefix=~ start":                   true,
 		"npm --prefix ~ run exec":                true,
-		"npm exec --prefix=~ -w part name":       true,
+		"npm exec name --prefix=~ -w part":       true,
 		"npx --workspace=part --prefix=~ name":   true,
 		"npm exec name -- --prefix=~":            true,
 		"npx name --prefix=~":                    true,
