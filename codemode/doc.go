@@ -36,7 +36,7 @@
 //   - successful calls whose results had not reached the program when it returned;
 //   - calls that have failed but may have had an effect, even if the program has caught their errors,
 //     as after a timeout, a panic, an error of middleware, a lost connection to an MCP server,
-//     or a remove of package files that has failed halfway;
+//     or the partial removal of a directory;
 //   - errors that the program has not handled;
 //   - a program that has made no call, and has logged and returned nothing.
 //

@@ -12,14 +12,14 @@
 // wrote them. That takes one message in a line of at most 64 MiB, and no JSON-RPC batch. HTTP
 // requests have no order: there, and on other transports, calls run as they reach the middleware.
 //
-// With a stateless HTTP handler, set PropagateRequestCancellation in [mcp.StreamableHTTPOptions].
-// Otherwise a waiting call still runs after its client has dropped the request. The SDK ignores
-// that option for clients with a protocol before 2026-07-28.
-//
 // A call that answers input_required keeps its place in that order for two minutes, so that later
 // calls of its client do not pass it. Other clients do not wait for it. A repeat that comes later,
 // or over HTTP, is a new call. For a client with a protocol before 2026-07-28, the SDK asks while
 // the call runs, so the call keeps its claims until the answer.
+//
+// With a stateless HTTP handler, set PropagateRequestCancellation in [mcp.StreamableHTTPOptions].
+// Otherwise a waiting call still runs after its client has dropped the request. The SDK ignores
+// that option for clients with a protocol before 2026-07-28.
 //
 // A call of an unknown tool, or with invalid arguments, lets other clients go first. With
 // RefuseBadCalls in [adapter.Config], it fails instead of waiting for them. To recognize such a
