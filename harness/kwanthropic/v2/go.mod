@@ -4,7 +4,7 @@ go 1.26.1
 
 require (
 	github.com/anthropics/anthropic-sdk-go/v2 v2.27.0
-	github.com/keywave-go/keywave v0.0.0-20261231223300-d42d03e0d595
+	github.com/keywave-go/keywave v0.0.0-20270101054159-fe79967adf73
 	github.com/stretchr/testify v1.11.1
 )
 

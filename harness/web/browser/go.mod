@@ -5,7 +5,7 @@ go 1.26.1
 require (
 	github.com/chromedp/cdproto v0.159.0
 	github.com/chromedp/chromedp v0.23.0
-	github.com/keywave-go/keywave v0.0.0-20261231223300-d42d03e0d595
+	github.com/keywave-go/keywave v0.0.0-20270101054159-fe79967adf73
 	github.com/stretchr/testify v1.10.0
 )
 
