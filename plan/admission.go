@@ -18,7 +18,8 @@ type Admission interface {
 	// Submit adds calls. Those that are submitted together are planned together. Submit keeps the claims, not copies.
 	Submit(calls ...Call)
 
-	// Next returns the first call that may start. It returns the same one until that has started.
+	// Next returns the lowest index among the calls that may start, or false if there is none. It
+	// changes nothing, so it returns the same index until another method reports an event.
 	Next() (i int, ok bool)
 
 	// Start reports that call i is about to start, and how it is classified now. If Start returns false, the call must
