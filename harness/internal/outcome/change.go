@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/aymanbagabas/go-udiff"
@@ -47,6 +48,20 @@ func (c Change) shortened() *Change {
 		c.Diff = fmt.Sprintf("%s\\ %d more lines\n", c.Diff[:end], strings.Count(c.Diff[end:], "\n"))
 	}
 	return &c
+}
+
+// cutRemark matches the last line of a shortened diff. Logs have the number nowhere else.
+var cutRemark = regexp.MustCompile(`(?m)^\\ (\d+) more lines\n\z`)
+
+// Lines returns how many lines the diff had before it was shortened.
+func (c *Change) Lines() int {
+	lines := strings.Count(c.Diff, "\n")
+	remark := cutRemark.FindStringSubmatch(c.Diff)
+	if remark == nil {
+		return lines
+	}
+	cut, _ := strconv.Atoi(remark[1])
+	return lines - 1 + cut
 }
 
 type meta struct {

@@ -162,7 +162,8 @@ func (s *Screen) details(c *session.Call) string {
 		return output(c)
 	}
 	lines := strings.SplitAfter(diff(c), "\n")
-	if more := len(lines) - 1 - maxDiff; more > 1 {
+	if hidden := len(lines) - 1 - maxDiff; hidden > 1 {
+		more := outcome.Of(c).Change.Lines() - maxDiff // also those that the log lacks
 		lines = append(lines[:maxDiff], indent(fmt.Sprintf("… %d more lines", more)))
 	}
 	return output(c) + s.colour(strings.Join(lines, ""))

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/keywave-go/keywave/harness/internal/outcome"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -171,4 +172,18 @@ func TestPipedCommandsAreShownOnceBeforeTheQuestion(t *testing.T) {
 	assert.Regexp(t, `(?s)FAILED.*BROKEN.*\+new.*Run it`, strings.Join(rows[len(rows)-12:], "\n"), "on a small screen")
 	assert.NotContains(t, ask(), "FAILED")
 	log.View(func(v *session.View) { assert.Empty(t, s.details(v.Call("1.1.5")), "at the end of the step") })
+}
+
+func TestALongDiffCountsAllHiddenLines(t *testing.T) {
+	s := New(Output{io.Discard, 80}, false)
+	for content, want := range map[string]string{
+		strings.Repeat("a\n", 21):                                    "… 2 more lines",
+		strings.Repeat("a line of a usual length in a file\n", 1000): "… 981 more lines",
+		strings.Repeat("\\ 7 more lines\n", 30):                      "… 11 more lines",
+		strings.Repeat(strings.Repeat("a", 4000)+"\n", 30):           `\ 26 more lines`,
+	} {
+		c := &session.Call{Call: tool.Call{Name: "write"}, Result: new(tool.Result)}
+		outcome.Compare("a", "", content).AddTo(c.Result)
+		assert.Contains(t, s.details(c), want)
+	}
 }
