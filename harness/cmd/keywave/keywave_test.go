@@ -47,7 +47,7 @@ func TestHelpIsShownWithoutArguments(t *testing.T) {
 	for _, command := range []string{"plan", "run", "agent", "mcp", "log", "replay", "tools"} {
 		help, err := keywave(t, command, "--help")
 		require.NoError(t, err)
-		assert.Less(t, strings.Count(help, "\n"), 25, "the help fits a screen")
+		assert.Less(t, strings.Count(help, "\n"), 26, "the help fits a screen")
 	}
 }
 

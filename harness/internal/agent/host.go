@@ -93,7 +93,7 @@ func New(flags Flags, setup Setup) (_ *Host, err error) {
 		return nil, err
 	}
 	if flags.Chat && !h.Screen.Interactive() {
-		return nil, errors.New("--chat needs a terminal")
+		return nil, errors.New("--chat needs a terminal, without a pipe or a redirection")
 	}
 	return h, h.makeTools()
 }

@@ -61,7 +61,8 @@ func (h *Host) Run(ctx context.Context, log *session.Log) error {
 // warnOfRefusals has the last word, because the model's answer and the exit code suggest success.
 func (h *Host) warnOfRefusals() {
 	if n := h.unasked.Swap(0); n > 0 {
-		fmt.Fprintf(os.Stderr, "warning: calls refused because nobody could be asked: %d; use a terminal, --allow or --yes\n", n)
+		fmt.Fprintf(os.Stderr, "warning: calls refused because nobody could be asked: %d; "+
+			"use a terminal without piped input, --allow or --yes\n", n)
 	}
 }
 
