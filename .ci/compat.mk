@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat c6c02543ab89ff9a0a5628507455178abbcdbc03 $(MODULES)
+	.ci/compat 3ead803fa1b4b4b250a0d1c7a32270372a8b9a8b $(MODULES)

@@ -9,6 +9,16 @@ permissions:
   contents: read
 
 jobs:
+  quick: # reports most mistakes long before the job ci ends
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with:
+          go-version: 1.26.x
+      - run: make vet test
+
   ci:
     runs-on: ubuntu-latest
     timeout-minutes: 90 # with empty caches
