@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/harness/internal/agenttest"
 )
 
 func TestAFlagCanReadStandardInputButNotWithADash(t *testing.T) {
@@ -53,4 +55,14 @@ func TestOneInterruptEndsTheWaitForInput(t *testing.T) {
 	require.NoError(t, cmd.Process.Signal(os.Interrupt))
 	assert.EqualError(t, cmd.Wait(), "exit status 2")
 	assert.Equal(t, "keywave: standard input: interrupt signal received\n", stderr.String())
+}
+
+func TestADashOnATerminalSaysHowToEndTheInput(t *testing.T) {
+	t.Parallel()
+	person, terminal := agenttest.OpenTerminal(t)
+	_, err := person.WriteString("Work.\n\x04")
+	require.NoError(t, err)
+	got := runWithInput(t, t.TempDir(), terminal, "-")
+	assert.Equal(t, []string{"Work.\n"}, got.tasks)
+	assert.Contains(t, got.stderr, "Ctrl+D")
 }

@@ -62,7 +62,7 @@ func (h *Host) Run(ctx context.Context, log *session.Log) error {
 func (h *Host) warnOfRefusals() {
 	if n := h.unasked.Swap(0); n > 0 {
 		fmt.Fprintf(os.Stderr, "warning: calls refused because nobody could be asked: %d; "+
-			"use a terminal without piped input, --allow or --yes\n", n)
+			"use --allow, --yes, or a terminal without a pipe or a redirection\n", n)
 	}
 }
 

@@ -177,6 +177,7 @@ func TestPipedCommandsAreShownOnceBeforeTheQuestion(t *testing.T) {
 func TestALongDiffCountsAllHiddenLines(t *testing.T) {
 	s := New(Output{io.Discard, 80}, false)
 	for content, want := range map[string]string{
+		strings.Repeat("a\n", 19) + "last\n":                         "+last",
 		strings.Repeat("a\n", 21):                                    "… 2 more lines",
 		strings.Repeat("a line of a usual length in a file\n", 1000): "… 981 more lines",
 		strings.Repeat("\\ 7 more lines\n", 30):                      "… 11 more lines",
