@@ -231,3 +231,9 @@ func TestNextWaveDoesNotWaitForAnApproval(t *testing.T) {
 	a.Settle(0)
 	assert.Equal(t, []int{3}, start(a, calls))
 }
+
+func TestWavesAreThoseOfTheExamplesLoop(t *testing.T) {
+	forMessages(t, func(t require.TestingT, calls []plan.Call) {
+		assert.Equal(t, wavesByRule(calls), plan.Waves(plan.NewWaves(), calls...))
+	})
+}
