@@ -32,6 +32,10 @@ archives:
       - LICENSE
       - {src: .dist/THIRD_PARTY_LICENSES, strip_parent: true}
       - {src: .dist/README, dst: README.md}
+      - {src: .dist/PROVIDERS, dst: PROVIDERS.md}
+      - {src: .dist/SHARING, dst: SHARING.md}
+      - {src: .dist/REPLAY, dst: REPLAY.md}
+      - {src: .dist/LIMITS, dst: LIMITS.md}
       - {src: .dist/MCP, dst: MCP.md}
       - {src: .dist/MCP-RULES, dst: MCP-RULES.md}
       - {src: .dist/MCP-FAILURES, dst: MCP-FAILURES.md}

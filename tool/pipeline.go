@@ -104,7 +104,8 @@ type Pipeline struct {
 
 	// Observe is called at every stage of every call, including nested calls. The call waits until
 	// Observe returns. An error stops all calls of the message, which is useful if a log cannot be
-	// written.
+	// written. An agent of package harness may still continue its turn, and report no error. To
+	// end the turn, also cancel the context of Ask, with the error as the cause.
 	Observe func(ctx context.Context, e Event) error
 
 	once    sync.Once
@@ -285,5 +286,5 @@ const (
 	Started    Stage = "started"    // the body is about to run
 	Progressed Stage = "progressed" // the body has called [Report]
 	Settled    Stage = "settled"    // the result is there, but no review has seen it
-	Committed  Stage = "committed"  // the result is final
+	Committed  Stage = "committed"  // the result is final, unless its code is [Pending]
 )

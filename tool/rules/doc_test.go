@@ -157,3 +157,16 @@ func TestTheRulesOnTheFirstMCPPageClaimWhatItSays(t *testing.T) {
 	}
 	assert.Equal(t, []string{"write tasks/7", "write tasks/...", "exclusive", "exclusive", "free"}, remedies)
 }
+
+func TestTheRulesForASlowToolHoldUpNothingAndKeepWritesApart(t *testing.T) {
+	page, err := os.ReadFile("../../harness/cmd/keywave/MCP-FAILURES.md")
+	require.NoError(t, err)
+	block := regexp.MustCompile("(?s)```jsonc\n(.*?)```").FindSubmatch(page)
+	require.NotNil(t, block)
+	example := parse(t, string(block[1]))
+	for name, want := range map[string]string{
+		"search_web": "free", "get_task": "read tasks/...", "get_next_id": "write tasks/...", "export": "write tasks/...",
+	} {
+		assert.Equal(t, want, said(example, "", name, `{}`))
+	}
+}

@@ -164,7 +164,7 @@ func TestRelayRefusesWrongCommandLines(t *testing.T) {
 
 func TestRelayManualHasValidExamples(t *testing.T) {
 	var page []byte
-	for _, name := range []string{"MCP.md", "MCP-RULES.md", "MCP-CONFIG.md"} {
+	for _, name := range []string{"MCP.md", "MCP-RULES.md", "MCP-CONFIG.md", "MCP-FAILURES.md"} {
 		page = append(page, contentOf(t, ".", name)...)
 	}
 	blocks := regexp.MustCompile("(?s)```(jsonc?)\n(.*?)```").FindAllSubmatch(page, -1)

@@ -22,7 +22,7 @@ import (
 var domain = exec.NewDomain() // for all conversations that use the same data
 
 func converse(ctx context.Context, chat *Chat, tools *tool.Set) error {
-	pipeline := &tool.Pipeline{Budget: tool.Budget{Result: 50_000}} // shortens longer results
+	pipeline := &tool.Pipeline{Budget: tool.Budget{Result: 50_000, Files: 5 << 20}} // shortens longer results
 	for {
 		response, paused, err := chat.Ask(ctx, tools.List())
 		if err != nil {

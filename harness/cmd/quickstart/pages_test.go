@@ -3,7 +3,9 @@ package main
 import (
 	"io/fs"
 	"os"
+	"os/exec"
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -48,7 +50,8 @@ func TestPagesQuoteCodeThatIsCompiled(t *testing.T) {
 	}
 	for name, page := range read(t, "**/*.md") {
 		for _, block := range codeBlock.FindAllStringSubmatch(page, -1) {
-			code := words(block[2])
+			// A whole program can stand in a package of tests, which saves linking another binary.
+			code := words(strings.TrimPrefix(block[2], "package main\n"))
 			quoted := func(source string) bool { return strings.Contains(source, code) }
 			assert.True(t, block[1] != "go" || slices.ContainsFunc(sources, quoted), "%s: no Go file has\n%s", name, block[2])
 		}
@@ -69,11 +72,38 @@ func TestLinksOfPagesLeadSomewhere(t *testing.T) {
 			}
 			_, err := fs.Stat(repository, target)
 			assert.NoError(t, err, name)
-			anchors := []string{""}
-			for _, h := range heading.FindAllStringSubmatch(pages[target], -1) {
-				anchors = append(anchors, strings.ReplaceAll(notAnchor.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-"))
-			}
-			assert.Contains(t, anchors, anchor, name)
+			assert.Contains(t, anchorsOf(pages[target]), anchor, name)
 		}
+	}
+}
+
+func anchorsOf(page string) []string {
+	anchors := []string{""}
+	for _, h := range heading.FindAllStringSubmatch(page, -1) {
+		anchors = append(anchors, strings.ReplaceAll(notAnchor.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-"))
+	}
+	return anchors
+}
+
+func TestLinksOfDocCommentsLeadSomewhere(t *testing.T) {
+	pages := read(t, "**/*.md")
+	toPage := regexp.MustCompile(`keywave/blob/main/([\w./-]+\.md)#?([\w-]*)`)
+	for name, source := range read(t, "**/*.go") {
+		for _, l := range toPage.FindAllStringSubmatch(source, -1) {
+			assert.NotEmpty(t, pages[l[1]], "%s: there is no %s", name, l[1])
+			assert.Contains(t, anchorsOf(pages[l[1]]), l[2], name)
+		}
+	}
+}
+
+func TestFirstProgramsCompileWhenPasted(t *testing.T) {
+	if os.Getenv("KEYWAVE_EXHAUSTIVE") == "" {
+		t.Skip("make exhaustive runs the compiler")
+	}
+	for name, page := range read(t, "{harness,codemode}/README.md") {
+		file := filepath.Join(t.TempDir(), "main.go")
+		require.NoError(t, os.WriteFile(file, []byte(codeBlock.FindStringSubmatch(page)[2]), 0o600))
+		out, err := exec.Command("go", "build", "-o", os.DevNull, file).CombinedOutput()
+		assert.NoError(t, err, "%s: %s", name, out)
 	}
 }

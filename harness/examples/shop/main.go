@@ -49,7 +49,7 @@ func run(ctx context.Context) error {
 	pipeline := &tool.Pipeline{
 		Policy:  askAboutRefunds,
 		Approve: answerLater, // returns tool.ErrPending, which pauses the turn
-		Budget:  tool.Budget{Result: 50_000},
+		Budget:  tool.Budget{Result: 50_000, Files: 5 << 20},
 	}
 	config := harness.Config{
 		Model:    standInModel,

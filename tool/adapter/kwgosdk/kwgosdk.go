@@ -19,7 +19,8 @@
 //
 // With a stateless HTTP handler, set PropagateRequestCancellation in [mcp.StreamableHTTPOptions].
 // Otherwise a waiting call still runs after its client has dropped the request. The SDK ignores
-// that option for clients with a protocol before 2026-07-28.
+// that option for clients with a protocol before 2026-07-28. The option also cancels running calls,
+// so let a tool that writes use [context.WithoutCancel], or its claims can end before its write.
 //
 // A call of an unknown tool, or with invalid arguments, lets other clients go first. With
 // RefuseBadCalls in [adapter.Config], it fails instead of waiting for them. To recognize such a

@@ -40,7 +40,7 @@ func newLoop(ctx context.Context, db *sql.DB, tools tool.Tools, domain, turns ex
 	pipeline := &tool.Pipeline{
 		Policy:         askAboutRefunds,
 		SkipDependents: true,
-		Budget:         tool.Budget{Result: 50_000}, // one huge result would fail every later request
+		Budget:         tool.Budget{Result: 50_000, Files: 5 << 20}, // one huge result would fail every later request
 	}
 	tenant := exec.Tenant(login.Tenant)
 	svc, err := service.New(pipeline, tools, store, exec.In(domain), tenant, exec.GracePeriod(5*time.Second))
