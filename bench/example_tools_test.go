@@ -20,7 +20,11 @@ func compareTools(tools tool.Tools, calls []tool.Call, takes map[string]time.Dur
 	}
 	var message []bench.TimedCall
 	for i, class := range classes {
-		message = append(message, bench.TimedCall{Class: class, Takes: takes[calls[i].Name]})
+		duration, known := takes[calls[i].Name]
+		if !known {
+			return bench.Comparison{}, fmt.Errorf("no time for %s", calls[i].Name)
+		}
+		message = append(message, bench.TimedCall{Class: class, Takes: duration})
 	}
 	return bench.Compare(plan.NewWaves, 8, message)
 }

@@ -26,13 +26,14 @@ func forgetful(model harness.Model, limit int) harness.Model {
 				continue
 			}
 			// Each drop costs the provider's cache, so it must make room for many turns.
-			for size > limit/2 && len(kept) > 1 {
+			// The last two stay, because the user may be answering a question of the model.
+			for size > limit/2 && len(kept) > 2 {
 				size -= estimateTokens(kept[0]...)
 				kept = kept[1:]
 			}
 		}
 		r.Messages = slices.Concat(kept...)
-		r.Messages[0] = withoutOldTexts(r.Messages[0], limit)
+		r.Messages[0] = withoutOldParts(r.Messages[0], limit)
 		return model(ctx, r)
 	}
 }
@@ -52,13 +53,15 @@ func turnsOf(messages []session.Message) [][]session.Message {
 	return append(turns, messages[start:])
 }
 
-// withoutOldTexts shortens a message of the user, but keeps its last text. Messages without an
-// answer between them arrive as one, so one that was too long would make all later ones fail.
-func withoutOldTexts(m session.Message, limit int) session.Message {
-	isText := func(b tool.Block) bool { return b.Text != "" }
-	for estimateTokens(m) > limit && len(m.Content) > 1 && slices.ContainsFunc(m.Content[1:], isText) {
-		m.Content = m.Content[1:]
+// withoutOldParts is for a conversation in which the agent has left out old steps. The user's
+// messages between those then arrive as one, which has no turns to drop.
+func withoutOldParts(m session.Message, limit int) session.Message {
+	const keep = 20 // enough for the current question, with its notes and attachments
+	if len(m.Content) <= keep || estimateTokens(m) <= limit {
+		return m
 	}
+	gap := tool.Text("[Earlier messages are left out.]").Content
+	m.Content = append(gap, m.Content[len(m.Content)-keep:]...)
 	return m
 }
 
@@ -91,6 +94,8 @@ func estimateTokens(messages ...session.Message) int {
 //   - The model also forgets what the user has asked for or refused in those turns.
 //   - Each drop costs the provider's cache, and the thinking that Claude has stored.
 //   - The log keeps growing, and gets warnings that the server seems to cut the input.
+//   - The last two turns can exceed the limit, and so can a series of turns that tools have ended.
+//     The agent shortens those only if the server refuses them, so set a Budget for results.
 func Example_endlessChat() {
 	model := func(_ context.Context, r harness.Request) (session.Message, error) {
 		return session.Message{Content: tool.Text("I recall " + r.Messages[0].Text()).Content}, nil
@@ -107,6 +112,6 @@ func Example_endlessChat() {
 	// I recall Monday <nil>
 	// I recall Monday <nil>
 	// I recall Monday <nil>
-	// I recall Wednesday <nil>
+	// I recall Tuesday <nil>
 	// I recall Wednesday <nil>
 }

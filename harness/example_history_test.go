@@ -1,6 +1,7 @@
 package harness_test
 
 import (
+	"errors"
 	"fmt"
 	"log"
 	"strings"
@@ -9,9 +10,17 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
+var errNotEmpty = errors.New("the log is not empty")
+
 // importHistory writes a conversation into an empty log. The results of a message's calls must
-// follow it, in any order and in any number of messages. After an error, discard the log.
+// follow it, in any order and in any number of messages. After any error but errNotEmpty, discard
+// the log. If the history ends with a message of the user, the model acts on that in its next turn.
 func importHistory(into *session.Log, history []session.Message) error {
+	isEmpty := false
+	into.View(func(v *session.View) { isEmpty = len(v.Turns) == 0 && len(v.Pending) == 0 })
+	if !isEmpty { // as when an import is repeated
+		return errNotEmpty
+	}
 	var told []uint64 // the user's messages since the last answer
 	for i := 0; i < len(history); i++ {
 		m := history[i]
@@ -26,6 +35,9 @@ func importHistory(into *session.Log, history []session.Message) error {
 			var results []session.CallResult
 			for i+1 < len(history) && history[i+1].Role == session.RoleTool {
 				i++
+				if len(history[i].Content) > 0 {
+					return fmt.Errorf("message %d: the content of a result belongs in Results", i+1)
+				}
 				results = append(results, history[i].Results...)
 			}
 			if err := importStep(into, told, m, results); err != nil {

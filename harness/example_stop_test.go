@@ -12,7 +12,8 @@ import (
 )
 
 // newStopButton returns the context for one Ask, Answer or Continue, and the function that stops it.
-// Call it each time, before you show the button.
+// Call it each time, before you show the button. The context does not have the request's deadline,
+// so add your timeout afterwards.
 func newStopButton(request context.Context, agent *harness.Agent) (ctx context.Context, stop func()) {
 	// A browser can end its request before it sends the stop, and only the first cause counts.
 	ctx, cancel := context.WithCancelCause(context.WithoutCancel(request))

@@ -105,7 +105,7 @@ type Pipeline struct {
 	// Observe is called at every stage of every call, including nested calls. The call waits until
 	// Observe returns. An error stops all calls of the message, which is useful if a log cannot be
 	// written. An agent of package harness may still continue its turn, and report no error. To
-	// end the turn, also cancel the context of Ask, with the error as the cause.
+	// end the turn, also cancel the context of Ask, Answer or Continue, with the error as the cause.
 	Observe func(ctx context.Context, e Event) error
 
 	once    sync.Once

@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -33,6 +34,7 @@ type chat struct {
 	streaming bool
 	users     map[string]*user
 	routes    http.Handler
+	observe   func(context.Context, tool.Event) error
 	ran       []string
 }
 
@@ -62,6 +64,7 @@ func (c *chat) restart() {
 	tools, err := tool.NewSet(all...)
 	require.NoError(c.t, err)
 	s := newChat(c.dir, c.model, tools)
+	s.config.Pipeline.Observe = c.observe
 	c.routes = s.chatRoutes(s.serveJSON)
 	if c.streaming {
 		c.routes = s.streamingRoutes()
@@ -187,6 +190,17 @@ func TestAFeedShowsAnUnapprovedCallAsPending(t *testing.T) {
 
 		c.stream("b", "POST /ask message=refund 1")
 		assert.Contains(t, c.stream("b", "POST /answer answer=no&question="+c.question("b")), `"APPROVAL_REJECTED","failed":true`)
+	})
+}
+
+func TestStreamingKeepsAnEarlierObserver(t *testing.T) {
+	inChat(t, true, typing, func(t *testing.T, c *chat) {
+		var observed atomic.Int64
+		c.observe = func(context.Context, tool.Event) error { observed.Add(1); return nil }
+		c.restart()
+		shown := strings.Count(c.stream("a", "POST /ask message=reward 1"), "event: call")
+		assert.Positive(t, shown)
+		assert.EqualValues(t, shown, observed.Load())
 	})
 }
 

@@ -17,7 +17,7 @@ import (
 // This file and example_stream_test.go are the chat of SERVICES.md. It has one conversation for
 // each user, and shares the shop's run, stop and respond.
 
-// A user is what your login knows about the sender of a request.
+// A user is what your login knows about a person. All their requests must share one value.
 type user struct {
 	id         string
 	tokensLeft atomic.Int64
@@ -75,7 +75,7 @@ var errNoTokens = errors.New("no tokens are left")
 func metered(model harness.Model) harness.Model {
 	const estimate = 5000 // stopped and broken answers often have no usage, but are billed
 	return func(ctx context.Context, r harness.Request) (session.Message, error) {
-		left := &userOf(ctx).tokensLeft // an atomic.Int64
+		left := &userOf(ctx).tokensLeft
 		if left.Load() <= 0 {
 			return session.Message{}, errNoTokens
 		}

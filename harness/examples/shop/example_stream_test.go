@@ -19,9 +19,17 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
+// streamingRoutes changes the configuration, so call it once, before the first request.
 func (s *service) streamingRoutes() *http.ServeMux {
 	s.config.Model = streamed(s.config.Model)
-	s.config.Pipeline.Observe = showCalls
+	observe := s.config.Pipeline.Observe // that of your logs or traces
+	s.config.Pipeline.Observe = func(ctx context.Context, e tool.Event) error {
+		showCall(ctx, e)
+		if observe == nil {
+			return nil
+		}
+		return observe(ctx, e)
+	}
 	feeds := &feeds{service: s}
 	mux := s.chatRoutes(feeds.start)
 	mux.HandleFunc("GET /feeds/{name}", feeds.read)
@@ -60,7 +68,7 @@ type callEvent struct {
 	Failed bool       `json:"failed,omitempty"`
 }
 
-func showCalls(ctx context.Context, e tool.Event) error {
+func showCall(ctx context.Context, e tool.Event) {
 	show(ctx, "call", callEvent{
 		ID:     fmt.Sprintf("%d.%d", e.Message, e.Call.Index),
 		Tool:   e.Call.Call.Name,
@@ -69,7 +77,6 @@ func showCalls(ctx context.Context, e tool.Event) error {
 		Code:   e.Result.Code,
 		Failed: e.Result.IsError && e.Result.Code != tool.Pending,
 	})
-	return nil // an error would cancel the calls
 }
 
 type endEvent struct {
@@ -82,7 +89,9 @@ func forUser(err error) string {
 	if err == nil {
 		return ""
 	}
-	harmless := []error{harness.ErrStopped, harness.ErrCutOff, tool.ErrNoQuestion, errNoTokens}
+	harmless := []error{
+		harness.ErrStopped, harness.ErrCutOff, harness.ErrTooLong, tool.ErrNoQuestion, errNoTokens,
+	}
 	for _, known := range harmless {
 		if errors.Is(err, known) {
 			return known.Error()

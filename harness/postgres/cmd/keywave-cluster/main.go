@@ -1,5 +1,5 @@
 // Command keywave-cluster runs agents on several machines that work in one directory.
-// The manual of the keywave command describes how, under "Several machines".
+// [The manual] describes how.
 //
 // # How calls wait
 //
@@ -15,6 +15,8 @@
 //
 // The agent also takes answers from a pipe, one line for each call that needs approval, in the
 // model's order. A line that begins with y allows the call. A skipped call uses up its line too.
+//
+// [The manual]: https://github.com/keywave-go/keywave/blob/main/harness/cmd/keywave/SHARING.md#several-machines
 package main
 
 import (
