@@ -4,7 +4,7 @@ go 1.26.6
 
 require (
 	charm.land/fantasy v0.41.2
-	github.com/keywave-go/keywave v0.0.0-20270101054159-fe79967adf73
+	github.com/keywave-go/keywave v0.0.0-20270101120648-f496891db500
 	github.com/stretchr/testify v1.12.0
 )
 
