@@ -100,3 +100,10 @@ func TestQueueTakesLongKeys(t *testing.T) {
 	q.Add(plan.Writes(key), 0)
 	assert.True(t, q.Add(plan.Reads(key+"/"), 1).Waits())
 }
+
+func TestARemovedEntryKeepsItsValue(t *testing.T) {
+	var q plan.Queue[int]
+	e := q.Add(plan.Writes("a"), 7)
+	q.Remove(e)
+	assert.Equal(t, 7, e.Value)
+}
