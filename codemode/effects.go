@@ -44,7 +44,7 @@ func endingOf(result tool.Result, mayHaveEffect bool) ending {
 	return ownError
 }
 
-// effects says what a program that has failed leaves behind.
+// effects says what a program leaves behind.
 func (r *run) effects() string {
 	if r.finished < r.submitted {
 		return "It is not known how many of its calls ran."
@@ -75,13 +75,26 @@ func (r *run) effects() string {
 }
 
 // uncertain returns the failed calls that may have had an effect, unless the model reads their
-// errors in shown. Equal errors share an item, so that many timeouts leave room for others.
-func (r *run) uncertain(shown string) (items []string) {
+// errors in shown.
+func (r *run) uncertain(shown string) []string {
+	// The error of an MCP server does not name its tool, so two tools can fail with one text.
+	occurrences := map[string]int{}
+	for _, c := range r.calls {
+		occurrences[c.failure]++
+	}
+	return r.failures(func(c call) bool {
+		return c.uncertain && strings.Count(shown, c.failure) < occurrences[c.failure]
+	})
+}
+
+// failures returns the chosen calls with their errors. Equal errors share an item, so that many
+// timeouts leave room for others.
+func (r *run) failures(isChosen func(call) bool) (items []string) {
 	type toolError struct{ name, text string }
 	var inOrder []toolError
 	numbers := map[toolError][]string{}
 	for i, c := range r.calls {
-		if !c.uncertain {
+		if !isChosen(c) {
 			continue
 		}
 		e := toolError{c.name, c.failure}
@@ -90,16 +103,9 @@ func (r *run) uncertain(shown string) (items []string) {
 		}
 		numbers[e] = append(numbers[e], strconv.Itoa(i+1))
 	}
-	// The error of an MCP server does not name its tool, so two tools can fail with one text.
-	occurrences := map[string]int{}
-	for _, c := range r.calls {
-		occurrences[c.failure]++
-	}
 	for _, e := range inOrder {
-		if strings.Count(shown, e.text) < occurrences[e.text] {
-			oneLine := strings.ReplaceAll(e.text, "\n", "; ")
-			items = append(items, callsOf(e.name, numbers[e])+": "+bounded(oneLine, maxItem))
-		}
+		oneLine := strings.ReplaceAll(e.text, "\n", "; ")
+		items = append(items, callsOf(e.name, numbers[e])+": "+bounded(oneLine, maxItem))
 	}
 	return items
 }

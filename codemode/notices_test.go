@@ -3,6 +3,7 @@ package codemode_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -81,4 +82,37 @@ func TestC9AProgramThatDoesNothing(t *testing.T) {
 	assert.Contains(t, r.Text(), "It has made no call.")
 	assert.False(t, r.IsError)
 	assert.Equal(t, "Logs:\n1", runWithEcho(t, main+`console.log(1)`).Text())
+}
+
+func TestC9ACaughtLateApprovalIsReportedOnce(t *testing.T) {
+	// The first two questions get this error, and later ones a yes.
+	textOf := func(approvalErr error, source string) string {
+		asked := 0
+		p := &tool.Pipeline{
+			Policy: func(_ context.Context, c *tool.Invocation) (tool.Verdict, error) {
+				if c.Tool.Name == "edit" {
+					return tool.Verdict{Action: tool.Ask}, nil
+				}
+				return tool.Verdict{Action: tool.Allow}, nil
+			},
+			Approve: func(context.Context, tool.Question) (tool.Answer, error) {
+				asked++
+				if asked > 2 {
+					return tool.Answer{Allow: true}, nil
+				}
+				return tool.Answer{}, approvalErr
+			},
+		}
+		const calls = `const r = await Promise.allSettled(["a", "b"].map(path => tools.edit({path})));`
+		return run(t, p, newJournal().tools(t), codemode.Options{Direct: true}, calls+source).Text()
+	}
+	const notice = `\nThese calls did not run.*\n- tools.edit: 2 calls, numbers 1, 2: .*call it directly.*`
+	assert.Regexp(t, `^done`+notice+`\nNone of its calls ran.$`, textOf(tool.ErrPending, `return "done"`))
+	assert.Regexp(t, `None of its calls ran.`+notice+`$`, textOf(tool.ErrPending, `throw 1`))
+	assert.Regexp(t, notice+`\n1 of its calls ran. The effects stay.$`, textOf(tool.ErrPending, `await tools.edit({path: "a"})`))
+
+	for _, err := range []error{tool.ErrPending, errors.New(`"chat" is down`)} {
+		assert.True(t, json.Valid([]byte(textOf(err, `return r.map(x => x.reason.message)`))), err)
+	}
+	assert.Equal(t, "done", textOf(nil, `return "done"`), "a rejection gets no notice")
 }
