@@ -55,6 +55,7 @@ func TestProposesOneSpellingForCallsThatGoWrongOnlyIfTheyOverlap(t *testing.T) {
 		report := failureOf(t, oneExample, tools)
 		assert.Contains(t, report, "order: call 1 together with call 2\n")
 		assert.Contains(t, report, "make the key from one spelling")
+		assert.Contains(t, report, "If not, let both calls claim what they share")
 	})
 }
 
