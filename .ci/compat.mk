@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat 3ead803fa1b4b4b250a0d1c7a32270372a8b9a8b $(MODULES)
+	.ci/compat 0bc62f11ecb52492b2607d0a9d335d3e81795cc6 $(MODULES)

@@ -79,6 +79,7 @@ var releasedLines = []struct {
 	{line: "agent --yes --log session.jsonl --moved", want: "Done.", file: "new.txt"},
 	{line: "agent --yes --chat Write.", code: 2, complaint: "terminal"},
 	{line: "agent --yes --continue Write.", after: "agent Begin.", want: "Done.", file: "new.txt"},
+	{line: "agent --yes Write. -", want: "Done.", file: "new.txt"},
 	{line: "agent --yes -c Write.", after: "agent Begin.", want: "Done.", file: "new.txt"},
 	{line: "log", after: "agent Begin.", want: "Begin."},
 	{line: "mcp --explain --rules rules.json -- env KEYWAVE_TEST_SERVER=count $SELF", want: "tally"},
