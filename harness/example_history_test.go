@@ -15,6 +15,9 @@ var errNotEmpty = errors.New("the log is not empty")
 // importHistory writes a conversation into an empty log. The results of a message's calls must
 // follow it, in any order and in any number of messages. After any error but errNotEmpty, discard
 // the log. If the history ends with a message of the user, the model acts on that in its next turn.
+//
+// A turn ends at an answer without calls. So turns that tools have ended are imported as one, which
+// [harness.Config.ForgetTurns] can only leave out as a whole.
 func importHistory(into *session.Log, history []session.Message) error {
 	isEmpty := false
 	into.View(func(v *session.View) { isEmpty = len(v.Turns) == 0 && len(v.Pending) == 0 })
@@ -52,7 +55,7 @@ func importHistory(into *session.Log, history []session.Message) error {
 }
 
 func importStep(into *session.Log, told []uint64, m session.Message, results []session.CallResult) error {
-	if len(results) != len(m.Calls) {
+	if len(results) > len(m.Calls) {
 		return fmt.Errorf("%d results for %d calls", len(results), len(m.Calls))
 	}
 	byID := map[string]*tool.Result{}
@@ -68,7 +71,7 @@ func importStep(into *session.Log, told []uint64, m session.Message, results []s
 	for i, call := range m.Calls {
 		result, found := byID[call.ID]
 		if !found {
-			return fmt.Errorf("the call %q has no result of its own", call.ID)
+			return fmt.Errorf("the call %q has no result of its own: if that is lost, add one that says so", call.ID)
 		}
 		delete(byID, call.ID) // two calls with one ID cannot be paired
 		at := fmt.Sprintf("%s.%d", step, i+1)

@@ -133,7 +133,7 @@ func TestRecipeForALogLeavesOutPendingCalls(t *testing.T) {
 		},
 		Approve: func(context.Context, tool.Question) (tool.Answer, error) { return tool.Answer{}, tool.ErrPending },
 		Observe: func(_ context.Context, e tool.Event) error {
-			call := logger.With("call", e.Call.Index+1, "tool", e.Call.Call.Name)
+			call := logger.With("call", e.Call.Index+1, "tool", e.Call.Call.Name, "arguments", e.Call.Call.Arguments)
 			switch {
 			case e.Stage == tool.Waiting:
 				call.Info("waits", "for", e.Wait.String())
@@ -143,6 +143,14 @@ func TestRecipeForALogLeavesOutPendingCalls(t *testing.T) {
 			return nil // an error would stop the calls
 		},
 	}
+	timed := func(next tool.Handler) tool.Handler {
+		return func(ctx context.Context, c *tool.Invocation) (tool.Result, error) {
+			start := time.Now()
+			defer func() { logger.Info("ran", "call", c.Index+1, "took", time.Since(start)) }()
+			return next(ctx, c)
+		}
+	}
+	p.Middleware = append(p.Middleware, timed)
 	writing := func(name, key string) *tool.Tool {
 		return newTool(t, tool.Spec[none, string]{
 			Name:     name,
@@ -152,10 +160,11 @@ func TestRecipeForALogLeavesOutPendingCalls(t *testing.T) {
 	}
 	tools := newSet(t, writing("ship", "orders/1"), writing("refund", "orders/2"))
 	synctest.Test(t, func(t *testing.T) {
-		results, _ := p.Run(t.Context(), tools, []tool.Call{{Name: "ship"}, {Name: "ship"}, {Name: "refund"}})
+		results, _ := p.Run(t.Context(), tools, []tool.Call{{Name: "ship"}, {Name: "ship", Arguments: "{}"}, {Name: "refund"}})
 		require.Equal(t, tool.Pending, results[2].Code)
 	})
-	assert.Contains(t, out.String(), `waits call=2 tool=ship for="call 1 (write orders/1)"`)
-	assert.Contains(t, out.String(), `ended call=2 tool=ship failed=false code="" result=done`)
+	assert.Contains(t, out.String(), `waits call=2 tool=ship arguments={} for="call 1 (write orders/1)"`)
+	assert.Contains(t, out.String(), `ended call=2 tool=ship arguments={} failed=false code="" result=done`)
+	assert.Contains(t, out.String(), "ran call=2 took=1s")
 	assert.NotContains(t, out.String(), "ended call=3")
 }
