@@ -3,7 +3,7 @@ ci: vet-systems newest-go 32bit unprivileged windows archives
 
 # The packages that touch files, processes or the console.
 WINDOWS_PACKAGES = ./tool/files ./tool/shell ./tool/keys ./tool/rules ./tool/internal/group ./tool/mcp/... \
-  ./exec/machine ./harness/session ./harness/internal/... ./harness/cmd/keywave
+  ./exec/machine ./harness/session ./harness/chat ./harness/internal/... ./harness/cmd/keywave
 
 windows:             ## the short tests for Windows, under Wine, with a real bash
 	.ci/wine .ci/windows $(WINDOWS_PACKAGES)

@@ -1,0 +1,65 @@
+package chat
+
+import (
+	"context"
+	"crypto/rand"
+	"log/slog"
+	"runtime/debug"
+
+	"github.com/keywave-go/keywave/exec"
+)
+
+// Go starts work that outlives its caller, such as a sub-agent in the background, with a context
+// from [exec.Detach]. Stop cancels that context, and Shutdown waits for the work. A session can
+// have 32 such functions at once. They run in no order and without a timeout, and a crash loses
+// them. If ctx is done, Go starts nothing and returns the cause.
+//
+// Let the work report with [Sessions.Note], before it returns. Requests that it makes with its
+// context, for the same session, share its fate: after a stop they begin no turn, and neither a
+// busy session nor Shutdown refuses them. If Config fails, such a note is still stored, provided
+// that the session has a log.
+//
+// If the work panics, package slog gets the stack, and the model learns of the crash with its next
+// request.
+func (s *Sessions) Go(ctx context.Context, id string, work func(ctx context.Context)) error {
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	r, err := s.join(exec.Detach(ctx), id, methodGo)
+	if err != nil {
+		return err
+	}
+	go func() {
+		defer r.leave()
+		defer r.recoverWork()
+		work(r.ctx)
+	}()
+	return nil
+}
+
+// recoverWork must be deferred. It keeps one session's panic from ending all others.
+func (r *request) recoverWork() {
+	value := recover()
+	if value == nil {
+		return
+	}
+	logger := slog.With("session", r.id)
+	logger.Error("chat: background work has panicked", "panic", value, "stack", string(debug.Stack()))
+	if err := r.reportCrash(); err != nil {
+		logger.Error("chat: the model cannot be told of the panic", "error", err)
+	}
+}
+
+// reportCrash calls neither Config nor the model, because one of those may be what has panicked.
+func (r *request) reportCrash() error {
+	const text = noteMarker + "Work in the background has crashed. It may have had an effect."
+	report, err := r.sessions.join(r.ctx, r.id, methodNote)
+	if err != nil {
+		return err
+	}
+	defer report.leave()
+	if err := report.awaitEarlier(); err != nil {
+		return err
+	}
+	return report.keepReport(Message{ID: rand.Text(), Text: text})
+}
