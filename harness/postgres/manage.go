@@ -25,6 +25,20 @@ type Session struct {
 	Led     bool      `json:"led"`              // by a host that was heard of within the lease time
 }
 
+// isLed is the condition for [Session.Led]. It needs a column id, and the lease time as $1.
+const isLed = `exists (select from keywave.host
+	where domain = 'session/' || id and data <> '' and seq > ` + now + ` - $1::bigint)`
+
+// Led reports whether a host that was heard of within the lease time leads a session, or waits to.
+func (c *Cluster) Led(ctx context.Context, id string) (bool, error) {
+	if err := checkID(id); err != nil {
+		return false, err
+	}
+	const query = `select id from (select $2::text as id) as wanted where ` + isLed
+	led, err := c.queryNames(ctx, query, 10*c.lease.Milliseconds(), id)
+	return len(led) > 0, err
+}
+
 // Sessions returns all sessions, sorted by ID. One that was told something but never led has no
 // events.
 func (c *Cluster) Sessions(ctx context.Context) (sessions []Session, err error) {
@@ -33,8 +47,7 @@ func (c *Cluster) Sessions(ctx context.Context) (sessions []Session, err error) 
 		rows, _ := db.Query(ctx, `select id, coalesce(last, 0), coalesce(waiting, 0), coalesce((
 				select substring(encode(substring(event for 200), 'escape') from '"time":"([^"]*)"')
 				from keywave.event where session = id and seq = last), ''),
-				exists (select from keywave.host
-					where domain = 'session/' || id and data <> '' and seq > `+now+` - $1::bigint)
+				`+isLed+`
 			from keywave.session full join (
 				select session as id, count(*) as waiting from keywave.inbox where told is null group by 1
 			) inbox using (id) order by id collate "C"`, 10*c.lease.Milliseconds())
