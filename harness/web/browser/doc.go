@@ -1,3 +1,3 @@
-// Package browser tests the page of package web in Chromium. It is a module of its own, so that programs that import keywave do
-// not depend on a library for browsers.
+// Package browser tests the page of package web, and the example chat, in Chromium. It is a module
+// of its own, so that programs that import keywave do not depend on a library for browsers.
 package browser

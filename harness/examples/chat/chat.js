@@ -1,0 +1,130 @@
+// This file talks to the server. All that the page shows of the conversation comes from /watch.
+
+import {drawBars, drawItem, drawQuestion} from "./draw.js"
+
+/**
+ * @typedef {object} Update
+ * @property {number} keep
+ * @property {string} [more]
+ * @property {import("./draw.js").Item[]} [items]
+ * @property {import("./draw.js").Question[]} [questions]
+ * @property {boolean} [running]
+ */
+
+/** @param {string} id */
+const byID = id => /** @type {HTMLElement} */ (document.getElementById(id))
+const list = byID("items")
+const input = /** @type {HTMLInputElement} */ (byID("message"))
+
+/** @type {Set<string>} The IDs of the messages that the server has stored. */
+const arrived = new Set()
+
+/** @param {Update} update */
+function apply({keep, more, items = [], questions = [], running = false}) {
+  while (list.children.length > keep) list.lastElementChild?.remove()
+  if (more) list.lastElementChild?.append(more)
+  for (const item of items) list.append(drawItem(item))
+
+  for (const {messageId} of items) {
+    if (messageId) arrived.add(messageId)
+  }
+  drawBars(list.children.item(Math.max(keep - 1, 0)))
+  showQuestions(questions)
+  byID("send").ariaDisabled = String(running)
+  // Stop is enabled only when the turn has begun, so that it cannot overtake its message.
+  byID("stop").ariaDisabled = String(!running && questions.length === 0)
+  // A default value does not replace what the user has typed.
+  input.defaultValue = list.children.length === 0 ? "Pack 1, pack 2, ship 1, ship 2, refund 3" : ""
+}
+
+/** @param {import("./draw.js").Question[]} questions */
+function showQuestions(questions) {
+  const box = byID("questions")
+  const ids = questions.map(question => question.id).join()
+  if (box.dataset.ids === ids) return // new buttons would lose the focus
+  box.dataset.ids = ids
+  const hadFocus = box.contains(document.activeElement)
+  box.replaceChildren(...questions.map(question =>
+    drawQuestion(question, answer => post("answer", {question: question.id, answer}))))
+  if (hadFocus) input.focus()
+}
+
+const noReply = "The server has not replied."
+
+/**
+ * Sends a form, shows what has gone wrong, and reports whether it is known to have arrived.
+ * @param {string} path
+ * @param {Record<string, string>} fields
+ */
+async function post(path, fields) {
+  byID("error").textContent = ""
+  const problem = await fetch(path, {method: "POST", body: new URLSearchParams(fields)})
+    .then(response => response.status > 500 ? noReply : response.text()) // those come from a proxy
+    .catch(() => noReply)
+  const isStored = arrived.has(fields.id)
+  const updatesWillTell = isStored && problem === noReply
+  if (problem && !updatesWillTell) byID("error").textContent = problem
+  return isStored || !problem
+}
+
+/** @type {{id: string, message: string} | undefined} It may have arrived, so it keeps its ID. */
+let unconfirmed
+
+byID("form").onsubmit = async event => {
+  event.preventDefault()
+  if (byID("send").ariaDisabled === "true") return
+  const message = input.value
+  const id = crypto.getRandomValues(new Uint32Array(4)).join("-") // randomUUID would need HTTPS
+  const fields = message === unconfirmed?.message ? unconfirmed : {id, message}
+  unconfirmed = undefined
+  input.value = ""
+  const hasArrived = await post("ask", fields)
+  if (hasArrived) return
+  unconfirmed = fields
+  input.value ||= message
+}
+
+byID("stop").onclick = () => {
+  if (byID("stop").ariaDisabled !== "true") post("stop", {})
+}
+
+/** @type {EventSource | undefined} */
+let source
+let timer = 0
+
+/**
+ * Plans the next thing to do about the connection, in place of the previous one.
+ * @param {number} seconds
+ * @param {() => void} action
+ */
+function after(seconds, action) {
+  clearTimeout(timer)
+  timer = setTimeout(action, 1000 * seconds)
+}
+
+function connect() {
+  source?.close()
+  clearTimeout(timer)
+  if (document.hidden) return // over HTTP/1, all tabs share six connections
+  source = new EventSource("watch")
+  source.onerror = reconnect // by itself, it would give up after a proxy's 502
+  source.onmessage = event => {
+    byID("connection").textContent = ""
+    after(45, reconnect) // the server sends something every 20 seconds
+    apply(JSON.parse(event.data))
+  }
+  after(5, () => {
+    byID("connection").textContent = "No updates arrive. A proxy may be holding them back."
+    after(45, connect)
+  })
+}
+
+function reconnect() {
+  source?.close()
+  byID("connection").textContent = "No connection. Trying again…"
+  after(1, connect)
+}
+
+document.onvisibilitychange = connect
+connect()
+setInterval(() => drawBars(list.lastElementChild), 50)

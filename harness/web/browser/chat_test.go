@@ -1,0 +1,191 @@
+package browser
+
+import (
+	"bufio"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// A desk is the example chat behind a proxy, whose address outlasts a restart.
+type desk struct {
+	t                 *testing.T
+	program, data     string
+	url               string
+	kill              func()
+	target            atomic.Pointer[url.URL]
+	asks, lostAnswers atomic.Int32
+	buffers           atomic.Bool
+}
+
+func newDesk(t *testing.T, program string) *desk {
+	d := &desk{t: t, program: program, data: t.TempDir()}
+	proxy := &httputil.ReverseProxy{
+		Rewrite:      func(r *httputil.ProxyRequest) { r.SetURL(d.target.Load()) },
+		ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) },
+		ErrorLog:     log.New(io.Discard, "", 0),
+	}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.URL.Path == "/watch" && d.buffers.Load():
+			<-r.Context().Done()
+		case r.URL.Path == "/ask" && d.lostAnswers.Add(-1) >= 0:
+			proxy.ServeHTTP(httptest.NewRecorder(), r)
+			d.asks.Add(1)
+			panic(http.ErrAbortHandler)
+		case r.URL.Path == "/ask":
+			proxy.ServeHTTP(w, r)
+			d.asks.Add(1)
+		default:
+			proxy.ServeHTTP(w, r)
+		}
+	}))
+	d.url = server.URL
+	d.start()
+	t.Cleanup(func() { d.kill(); server.CloseClientConnections(); server.Close() })
+	return d
+}
+
+func (d *desk) start() {
+	cmd := exec.Command(d.program, "-port", "0", "-data", d.data)
+	cmd.Env, cmd.Stderr = []string{}, os.Stderr
+	out, err := cmd.StdoutPipe()
+	require.NoError(d.t, err)
+	require.NoError(d.t, cmd.Start())
+	d.kill = func() { _ = cmd.Process.Kill(); _ = cmd.Wait() }
+	for lines := bufio.NewScanner(out); lines.Scan(); {
+		if address, found := strings.CutPrefix(lines.Text(), "Open http://"); found {
+			require.Contains(d.t, address, "127.0.0.1:")
+			d.target.Store(&url.URL{Scheme: "http", Host: address})
+			return
+		}
+	}
+	d.t.Fatal("the chat has not started")
+}
+
+// open returns a tab that counts as visible, as if it had a window of its own.
+func (d *desk) open(width int64) tab {
+	w := open(d.t, d.url, width, "light")
+	_, err := chromedp.Call(w.ctx, emulation.SetFocusEmulationEnabled, emulation.SetFocusEmulationEnabledParams{Enabled: true})
+	require.NoError(d.t, err)
+	w.wait(`connection.textContent !== "Connecting…"`)
+	return w
+}
+
+func (d *desk) startedCalls() int {
+	logs, _ := filepath.Glob(filepath.Join(d.data, "*.jsonl"))
+	require.Len(d.t, logs, 1)
+	data, err := os.ReadFile(logs[0])
+	require.NoError(d.t, err)
+	return strings.Count(string(data), `"type":"started"`)
+}
+
+func (w tab) say(text string) {
+	w.wait(`send.ariaDisabled !== "true"`)
+	w.do(chromedp.Evaluate[chromedp.Void](`message.value = ""`), chromedp.Focus("#message"), chromedp.KeyEvent(text+kb.Enter))
+}
+
+func TestChat(t *testing.T) {
+	program := filepath.Join(t.TempDir(), "chat")
+	out, err := exec.Command("go", "-C", "../../..", "build", "-o", program, "./harness/examples/chat").CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	longTask := strings.Repeat("pack 1 ", 20)
+
+	t.Run("a reload and a second tab show a running turn once, and can stop it", func(t *testing.T) {
+		d := newDesk(t, program)
+		first := d.open(880)
+		first.say(longTask)
+		first.shows("running", "waiting")
+		first.do(chromedp.Navigate(d.url))
+		first.shows("done", "running", "waiting")
+		second := d.open(880)
+		second.shows("running")
+		second.do(chromedp.Focus("#stop"), chromedp.KeyEvent(kb.Enter))
+		for _, w := range []tab{first, second} {
+			w.shows("not run", "You have stopped this.")
+			assert.Equal(t, 20, eval[int](w, `document.querySelectorAll(".call").length`))
+		}
+		assert.Equal(t, first.text("#items"), second.text("#items"))
+		assert.Equal(t, "stop", eval[string](second, `document.activeElement.id`))
+	})
+
+	t.Run("an approval outlasts a restart, and a running turn is interrupted", func(t *testing.T) {
+		d := newDesk(t, program)
+		w := d.open(360)
+		w.say("<img src=x> refund 123456789")
+		w.shows("<img src=x>", "Allow")
+		assert.True(t, eval[bool](w, `[...document.querySelectorAll("html, main, .call *, .question")].every(e => e.scrollWidth <= e.clientWidth)`))
+		w.shoot("chat-phone")
+		d.kill()
+		w.shows("No connection")
+		d.start()
+		w.wait(`!connection.textContent`)
+		w.do(chromedp.Focus(".yes"), chromedp.KeyEvent(kb.Enter))
+		w.shows("refund is done")
+		assert.Equal(t, "message", eval[string](w, `document.activeElement.id`))
+
+		w.say(longTask)
+		w.shows("running")
+		d.kill()
+		w.shows("No connection")
+		d.start()
+		w.shows("not run", "This was interrupted.")
+		w.say("hello")
+		w.shows("This was interrupted.", "hello", "by their numbers.")
+	})
+
+	t.Run("a POST that Chromium repeats runs once", func(t *testing.T) {
+		d := newDesk(t, program)
+		w := d.open(880)
+		d.lostAnswers.Store(1)
+		// It repeats a request only on a connection that it has used before.
+		w.do(chromedp.Evaluate[chromedp.Void](`void fetch("/").then(r => r.text()).then(() => window.isWarm = true)`))
+		w.wait(`window.isWarm`)
+		w.say("ship 1")
+		require.Eventually(t, func() bool { return d.asks.Load() == 2 }, time.Minute, 50*time.Millisecond)
+		w.shows("ship is done.")
+		assert.Equal(t, 1, d.startedCalls())
+		assert.Empty(t, w.text("#error"))
+	})
+
+	t.Run("without updates and replies, the page says so, and a second try runs nothing", func(t *testing.T) {
+		d := newDesk(t, program)
+		d.buffers.Store(true)
+		d.lostAnswers.Store(100)
+		w := d.open(880)
+		w.say("ship 1")
+		w.shows("The server has not replied.", "No updates arrive.")
+		d.lostAnswers.Store(0)
+		d.asks.Store(0)
+		w.do(chromedp.KeyEvent(kb.Enter))
+		require.Eventually(t, func() bool { return d.asks.Load() == 1 }, time.Minute, 50*time.Millisecond)
+		assert.Equal(t, 1, d.startedCalls())
+	})
+
+	// The guide for services has this picture. Write it again as TestPicture describes.
+	t.Run("calls for different orders overlap", func(t *testing.T) {
+		w := newDesk(t, program).open(800)
+		w.do(chromedp.EmulateViewport(800, 470), chromedp.Click("#send"))
+		w.shows("done", "done", "done", "done", "waiting", "Allow")
+		bars := eval[[]struct{ Left, Right float64 }](w, `[...document.querySelectorAll(".bar")].map(e => e.getBoundingClientRect().toJSON())`)
+		assert.Less(t, bars[1].Left, bars[0].Right)
+		assert.Greater(t, bars[2].Left+1, bars[0].Right)
+		w.shoot("chat")
+	})
+}
