@@ -140,6 +140,8 @@ func work(role string) {
 			hold(c, fmt.Sprint("key", rand.N(4)), rand.N(200*time.Millisecond), write)
 		case "hold":
 			hold(c, "key", time.Hour, write)
+		case "chat":
+			_ = say(newChats(c, func(ctx context.Context) { <-ctx.Done() }), "42", "1")
 		case "lead":
 			lead(c, write)
 		}

@@ -197,6 +197,19 @@ func TestReleasedCommandLinesWork(t *testing.T) {
 	}
 }
 
+// During an upgrade, a replica of the release meets the logs of newer ones.
+func TestReleasedCommandContinuesLogsWithNewMembers(t *testing.T) {
+	for _, name := range []string{"v2-chat.jsonl", "v2-forgotten.jsonl"} {
+		stored, err := os.ReadFile(filepath.Join("../../session/testdata", name))
+		require.NoError(t, err)
+		cmd := releasedCommand(t, "agent --yes --log "+name+" Write.")
+		require.NoError(t, os.WriteFile(filepath.Join(cmd.Dir, name), stored, 0o600))
+		out, err := cmd.Output()
+		require.NoError(t, err, "%s", cmd.Stderr)
+		assert.Contains(t, string(out), "Done.")
+	}
+}
+
 func TestReleasedExitCodeOfWrongCommandLines(t *testing.T) {
 	for _, line := range []string{"unknown", "run", "mcp --unknown", "agent --limit x"} {
 		assert.EqualError(t, releasedCommand(t, line).Run(), "exit status 2", line)

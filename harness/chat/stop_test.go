@@ -1,0 +1,95 @@
+package chat_test
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/keywave-go/keywave/harness"
+	"github.com/keywave-go/keywave/harness/chat"
+	"github.com/keywave-go/keywave/harness/session"
+	"github.com/keywave-go/keywave/tool"
+)
+
+func TestAStopReachesEarlierRequestsAndNoLaterOne(t *testing.T) {
+	inBubble(t, func(t *testing.T, h *host) {
+		h.onCall = func(_, _ string) { time.Sleep(time.Second) } // it is slow to stop
+		running, waiting, action, note := h.ask("work:a1 work:a2"), h.ask("work:b"), h.do(nil), h.note("work:b")
+		click, doubleClick, later := h.stop(), h.stop(), h.ask("hi")
+		assert.NoError(t, errors.Join(click().err, doubleClick().err, note().err, later().err))
+		for _, request := range []func() outcome{running, waiting, action, h.replica().ask("work:b"), h.ask("work:a1 work:a2")} {
+			assert.ErrorIs(t, request().err, harness.ErrStopped)
+		}
+		assert.Equal(t, "a1", h.ran())
+		assert.Equal(t, "work:a1 work:a2|work interrupted|work notRun|stopped|hi|one twö|done", h.shown())
+		assert.Contains(t, h.told(), "[note] work:b\n[note] The user has pressed stop.")
+	})
+}
+
+func TestAStopEndsAPausedTurnEvenIfConfigFails(t *testing.T) {
+	for _, configErr := range []error{nil, errDown} {
+		inBubble(t, func(t *testing.T, h *host) {
+			q := h.replica().ask("refund:a print:b")().Questions[0]
+			h.configErr = configErr
+			assert.NoError(t, h.stop()().err)
+			assert.Equal(t, "refund:a print:b|refund notRun|print interrupted|stopped", h.shown())
+			assert.Equal(t, configErr != nil, h.snapshot().Items[3].Time.IsZero(), "only an agent ends the turn")
+			assert.ErrorIs(t, h.replica().answer(q, true)().err, tool.ErrNoQuestion)
+		})
+	}
+}
+
+func TestAStopReachesAnActionThatIgnoresItsContext(t *testing.T) {
+	inBubble(t, func(t *testing.T, h *host) {
+		running := h.do(func(ctx context.Context, a *harness.Agent) (string, error) {
+			return a.Ask(context.WithoutCancel(ctx), "work:a1 work:a2")
+		})
+		assert.NoError(t, h.stop()().err)
+		assert.ErrorIs(t, running().err, harness.ErrStopped)
+		assert.Equal(t, "a1", h.ran())
+	})
+}
+
+func TestAStopDuringAdmitDropsTheMessage(t *testing.T) {
+	inBubble(t, func(t *testing.T, h *host) {
+		h.Admit = func(ctx context.Context, _ string, _ chat.Message) error { return sleep(ctx, time.Minute) }
+		h.ask("hi")
+		assert.NoError(t, h.stop()().err)
+		assert.Equal(t, outcome{chat.Reply{Repeated: true}, harness.ErrStopped}, h.ask("hi")())
+	})
+}
+
+func TestAStopAdmitsThatATurnHasContinuedElsewhere(t *testing.T) {
+	for _, text := range []string{"work:a", "work:a refund:b"} {
+		inBubble(t, func(t *testing.T, h *host) {
+			there, note := h.replica().ask(text), h.note("paid")
+			impatient := h.replica()
+			impatient.Timeout = time.Second
+			for _, stop := range []func() outcome{h.stop(), h.stop(), impatient.stop()} {
+				assert.ErrorIs(t, stop().err, chat.ErrNotStopped)
+			}
+			assert.NoError(t, errors.Join(there().err, note().err))
+			assert.Empty(t, h.snapshot().Questions)
+			assert.NoError(t, h.stop()().err)
+		})
+	}
+}
+
+type slowReads struct{ chat.Logs }
+
+func (l slowReads) Read(ctx context.Context, id string) iter.Seq2[session.Event, error] {
+	time.Sleep(time.Minute)
+	return l.Logs.Read(ctx, id)
+}
+
+func TestAStopNoticesATurnThatEndsWhileItReads(t *testing.T) {
+	inBubble(t, func(t *testing.T, h *host) {
+		h.Logs = slowReads{h.Logs}
+		h.replica().ask("work:a")
+		assert.ErrorIs(t, h.stop()().err, chat.ErrNotStopped)
+	})
+}
