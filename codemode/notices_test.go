@@ -110,6 +110,7 @@ func TestC9ACaughtLateApprovalIsReportedOnce(t *testing.T) {
 	assert.Regexp(t, `^done`+notice+`\nNone of its calls ran.$`, textOf(tool.ErrPending, `return "done"`))
 	assert.Regexp(t, `None of its calls ran.`+notice+`$`, textOf(tool.ErrPending, `throw 1`))
 	assert.Regexp(t, notice+`\n1 of its calls ran. The effects stay.$`, textOf(tool.ErrPending, `await tools.edit({path: "a"})`))
+	assert.Regexp(t, `^Logs:\n.*\n1 of its calls ran`, textOf(tool.ErrPending, `console.log(r[0].reason.message); await tools.edit({path: "a"})`))
 
 	for _, err := range []error{tool.ErrPending, errors.New(`"chat" is down`)} {
 		assert.True(t, json.Valid([]byte(textOf(err, `return r.map(x => x.reason.message)`))), err)
