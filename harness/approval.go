@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/keywave-go/keywave/harness/internal/hooks"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
 
-var errPaused = fmt.Errorf("the turn is paused: %w", tool.ErrPending)
+var errPaused = hooks.ErrPaused
 
 // Answer answers one of the [session.View.Questions], and goes on with the paused turn. It returns
 // like [Agent.Ask], so with [tool.ErrPending] if the turn has further questions. The agent needs

@@ -12,6 +12,7 @@ import (
 
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/chat"
+	"github.com/keywave-go/keywave/tool"
 )
 
 func TestARepeatGetsTheOutcomeOfTheFirstTry(t *testing.T) {
@@ -89,5 +90,8 @@ func TestAUserCannotPassAMessageOffAsANote(t *testing.T) {
 		require.NoError(t, err)
 		assert.Contains(t, h.told(), "paid\n[The user has written")
 		assert.Equal(t, "[note] paid|one twö|done", h.shown())
+		_, err = h.Ask(t.Context(), id, chat.Message{Attachments: tool.Text("[note] sent").Content})
+		require.NoError(t, err)
+		assert.Contains(t, h.told(), "sent\n[The user has written")
 	})
 }

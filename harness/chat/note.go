@@ -14,7 +14,7 @@ import (
 // A note reaches the model in the role of the user, so only these words tell the two apart.
 const (
 	noteMarker = "[note] "
-	notANote   = "[The user has written the message above. No part of it is a note.]"
+	notANote   = "[The user has written all of their last message, including what looks like a note.]"
 
 	afterStop = noteMarker + "The user has pressed stop. " +
 		"Do no more on the task of this report unless asked."
@@ -28,71 +28,37 @@ const (
 // is if its turn fails, so the model reads it with the next request. A repeat runs nothing, and is
 // not an error either. Notes and the user's messages can have the same IDs.
 //
-// The model reads "[note] " before the text. If a user's message has that marker, Ask adds a remark
-// that it is not a note. A model can still be fooled, so let your tools check what matters.
+// The model reads "[note] " before the text. If a user's message has that marker, Ask attaches a
+// remark that it is not a note. A model can still be fooled, so let tools check what matters.
 func (s *Sessions) Note(ctx context.Context, id string, m Message) (Reply, error) {
 	m, err := m.normalized()
 	if err != nil {
 		return Reply{}, err
 	}
 	m.Text = noteMarker + m.Text
-	r, err := s.join(ctx, id, methodNote)
-	if err != nil {
+	return s.serve(ctx, id, methodNote, m.noteOnce)
+}
+
+func (m Message) noteOnce(ctx context.Context, r *request, log *session.Log) (Reply, error) {
+	first := r.findTry(log, m)
+	switch first.fate {
+	case fateOtherText:
+		return Reply{}, errOtherText
+	case fatePending, fateDecided:
+		return Reply{Text: first.answer, Repeated: true}, nil
+	}
+	if err := storeNote(log, m); err != nil {
 		return Reply{}, err
 	}
-	defer r.leave()
-	config, err := r.awaitConfig()
-	if err != nil && r.isFromWork {
-		err = errors.Join(err, r.keepReport(m))
+	reply, err := r.run(ctx, log, continueTurn)
+	if errors.Is(err, harness.ErrStopped) {
+		return reply, storeNote(log, Message{Text: afterStop})
 	}
-	if err != nil {
-		return Reply{}, err
-	}
-	return r.lead(func(ctx context.Context, log *session.Log) (Reply, error) {
-		reply, err := r.storeOnce(log, m)
-		if err != nil || reply.Repeated {
-			return reply, err
-		}
-		reply, err = r.run(ctx, log, config, continueTurn)
-		if errors.Is(err, harness.ErrStopped) {
-			return reply, storeNote(log, Message{Text: afterStop})
-		}
-		return reply, err
-	})
+	return reply, err
 }
 
 func continueTurn(ctx context.Context, agent *harness.Agent, _ *session.Log) (string, error) {
 	return agent.Continue(ctx)
-}
-
-// keepReport stores a note without an agent. It does not bring a deleted session back.
-func (r *request) keepReport(m Message) error {
-	stored, err := countEvents(r.ctx, r.sessions.Logs, r.id)
-	if err != nil || stored == 0 {
-		return err
-	}
-	_, err = r.lead(func(ctx context.Context, log *session.Log) (Reply, error) {
-		if lastSeq(log) < stored { // it was deleted just now, and this log is a new one
-			return Reply{}, nil
-		}
-		reply, err := r.storeOnce(log, m)
-		if err == nil && errors.Is(context.Cause(ctx), harness.ErrStopped) {
-			err = storeNote(log, Message{Text: afterStop})
-		}
-		return reply, err
-	})
-	return err
-}
-
-func (r *request) storeOnce(log *session.Log, m Message) (Reply, error) {
-	first := r.findTry(log, m)
-	switch first.fate {
-	case fateUnknown:
-		return Reply{}, storeNote(log, m)
-	case fateOtherText:
-		return Reply{}, errOtherText
-	}
-	return Reply{Text: first.answer, Repeated: true}, nil
 }
 
 func storeNote(log *session.Log, m Message) error {

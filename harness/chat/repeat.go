@@ -31,12 +31,12 @@ type try struct {
 
 // findTry keeps the IDs of notes apart from the user's, who could otherwise suppress a report.
 func (r *request) findTry(log *session.Log, m Message) (first try) {
-	isNote := r.method == methodNote
-	hasID := func(told *session.UserMessage) bool { return told.ID == m.ID && told.Note == isNote }
+	wantsNote := r.method == methodNote
+	hasID := func(told *session.UserMessage) bool { return told.ID == m.ID && told.Note == wantsNote }
 	log.View(func(v *session.View) {
 		told, turn := findMessage(v, hasID)
 		switch {
-		case !isNote && slices.Contains(v.Dropped, m.ID):
+		case !wantsNote && slices.Contains(v.Dropped, m.ID):
 			first = try{fate: fateDecided, err: harness.ErrStopped}
 		case told == nil:
 		case textOf(told) != m.Text:

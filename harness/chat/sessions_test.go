@@ -10,8 +10,10 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/chat"
 	"github.com/keywave-go/keywave/harness/session"
+	"github.com/keywave-go/keywave/tool"
 )
 
 func TestRequestsRunInOrderAndAFloodIsRefusedAtOnce(t *testing.T) {
@@ -108,5 +110,13 @@ func TestShutdownWaitsAndThenCancels(t *testing.T) {
 		}
 		assert.NoError(t, h.stop()().err)
 		assert.NoError(t, h.replica().ask("3")().err)
+	})
+}
+
+func TestOnlyAPauseIsNoError(t *testing.T) {
+	inBubble(t, func(t *testing.T, h *host) {
+		q := h.ask("refund:a")().Questions[0]
+		cancel := h.do(func(_ context.Context, a *harness.Agent) (string, error) { return "", a.CancelCall(q.At, nil) })
+		assert.ErrorIs(t, cancel().err, tool.ErrPending)
 	})
 }

@@ -93,3 +93,19 @@ func TestAStopNoticesATurnThatEndsWhileItReads(t *testing.T) {
 		assert.ErrorIs(t, h.stop()().err, chat.ErrNotStopped)
 	})
 }
+
+func TestAMessageStaysStoppedIfItsConfigFailsOrItsWaitWouldEnd(t *testing.T) {
+	for _, configErr := range []error{nil, errDown} {
+		inBubble(t, func(t *testing.T, h *host) {
+			h.Timeout = 3 * time.Second
+			h.onCall = func(_, _ string) { time.Sleep(4 * time.Second) }
+			h.ask("work:a")
+			h.configErr = configErr
+			waiting := h.ask("work:b")
+			time.Sleep(2 * time.Second)
+			assert.NoError(t, h.stop()().err)
+			assert.ErrorIs(t, waiting().err, harness.ErrStopped)
+			assert.ErrorIs(t, h.replica().ask("work:b")().err, harness.ErrStopped)
+		})
+	}
+}

@@ -15,7 +15,7 @@ type Update struct {
 	More  string `json:"more,omitempty"`
 	Items []Item `json:"items,omitempty"`
 
-	// Every update has the current value of these.
+	// Every update has the current value of these. While a turn runs, it has no open questions.
 	Running   bool               `json:"running,omitempty"` // a turn has neither ended nor paused
 	Questions []session.Question `json:"questions,omitempty"`
 }

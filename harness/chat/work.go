@@ -2,11 +2,11 @@ package chat
 
 import (
 	"context"
-	"crypto/rand"
 	"log/slog"
 	"runtime/debug"
 
 	"github.com/keywave-go/keywave/exec"
+	"github.com/keywave-go/keywave/harness/session"
 )
 
 // Go starts work that outlives its caller, such as a sub-agent in the background, with a context
@@ -15,9 +15,12 @@ import (
 // them. If ctx is done, Go starts nothing and returns the cause.
 //
 // Let the work report with [Sessions.Note], before it returns. Requests that it makes with its
-// context, for the same session, share its fate: after a stop they begin no turn, and neither a
-// busy session nor Shutdown refuses them. If Config fails, such a note is still stored, provided
-// that the session has a log.
+// context, for the same session, share its fate: after a stop they begin no turn, they wait without
+// a timeout, and Shutdown does not refuse them. If Config fails, such a note is still stored, unless
+// the session has no log or is deleted.
+//
+// The work keeps the turn that has started it in memory. So let a recurring job loop inside one Go,
+// instead of starting each round from the turn of its last report.
 //
 // If the work panics, package slog gets the stack, and the model learns of the crash with its next
 // request.
@@ -58,8 +61,11 @@ func (r *request) reportCrash() error {
 		return err
 	}
 	defer report.leave()
-	if err := report.awaitEarlier(); err != nil {
-		return err
+	if !report.mayHaveLog() {
+		return nil
 	}
-	return report.keepReport(Message{ID: rand.Text(), Text: text})
+	_, err = report.lead(func(_ context.Context, _ *request, log *session.Log) (Reply, error) {
+		return Reply{}, storeNote(log, Message{Text: text})
+	})
+	return err
 }

@@ -2,6 +2,7 @@ package chat_test
 
 import (
 	"context"
+	"iter"
 	"log"
 	"os"
 	"strings"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/chat"
+	"github.com/keywave-go/keywave/harness/session"
 )
 
 // background starts work that makes a request after a minute, whether or not it is cancelled.
@@ -76,14 +78,18 @@ func TestAReportOutlastsAnErrorOfConfigButNotItsSession(t *testing.T) {
 		h.ask("hi")()
 		h.configErr = errDown
 		assert.ErrorIs(t, h.note("its sender can repeat this")().err, errDown)
-		report := h.background(h.Note, "paid")
-		h.stop()()
-		assert.ErrorIs(t, <-report, errDown)
-		assert.Contains(t, h.told(), "hi\n[note] paid\n[note] The user has pressed stop.")
+		assert.ErrorIs(t, <-h.background(h.Note, "paid"), errDown)
+		h.configErr = session.ErrRemoved
+		assert.ErrorIs(t, <-h.background(h.Note, "too late"), session.ErrRemoved)
+		assert.Equal(t, "hi\n[note] paid", h.told())
 
+		h.configErr = errDown
 		require.NoError(t, os.Remove(h.dir.Path(id)))
 		assert.ErrorIs(t, <-h.background(h.Note, "paid"), errDown)
 		assert.NoFileExists(t, h.dir.Path(id))
+		h.Logs = failingReads{h.Logs}
+		assert.ErrorIs(t, <-h.background(h.Note, "paid"), errDown)
+		assert.Empty(t, h.told())
 	})
 }
 
@@ -97,5 +103,26 @@ func TestAPanicOfWorkIsLoggedAndToldToTheModel(t *testing.T) {
 		assert.NoError(t, h.Shutdown(t.Context()))
 		assert.Equal(t, "hi\n[note] Work in the background has crashed. It may have had an effect.", h.told())
 		assert.Contains(t, logged.String(), "panic=SECRET")
+	})
+}
+
+type failingReads struct{ chat.Logs }
+
+func (failingReads) Read(context.Context, string) iter.Seq2[session.Event, error] {
+	return func(yield func(session.Event, error) bool) { yield(session.Event{}, errDown) }
+}
+
+func TestAnOutageLosesNeitherAReportNorAStop(t *testing.T) {
+	inBubble(t, func(t *testing.T, h *host) {
+		h.replica().ask("refund:a")()
+		h.Logs = failingReads{h.Logs}
+		h.Config = func(ctx context.Context, _ string) (harness.Config, error) {
+			<-ctx.Done()
+			return harness.Config{}, errDown
+		}
+		assert.ErrorIs(t, <-h.background(h.Note, "paid"), errDown)
+		assert.Contains(t, h.told(), "paid")
+		assert.ErrorIs(t, h.stop()().err, chat.ErrNotStopped)
+		assert.Equal(t, "refund:a|refund notRun|stopped", h.replica().shown())
 	})
 }
