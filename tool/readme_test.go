@@ -143,14 +143,7 @@ func TestRecipeForALogLeavesOutPendingCalls(t *testing.T) {
 			return nil // an error would stop the calls
 		},
 	}
-	timed := func(next tool.Handler) tool.Handler {
-		return func(ctx context.Context, c *tool.Invocation) (tool.Result, error) {
-			start := time.Now()
-			defer func() { logger.Info("ran", "call", c.Index+1, "took", time.Since(start)) }()
-			return next(ctx, c)
-		}
-	}
-	p.Middleware = append(p.Middleware, timed)
+	p.Middleware = append(p.Middleware, tool.Log(logger))
 	writing := func(name, key string) *tool.Tool {
 		return newTool(t, tool.Spec[none, string]{
 			Name:     name,
@@ -165,6 +158,6 @@ func TestRecipeForALogLeavesOutPendingCalls(t *testing.T) {
 	})
 	assert.Contains(t, out.String(), `waits call=2 tool=ship arguments={} for="call 1 (write orders/1)"`)
 	assert.Contains(t, out.String(), `ended call=2 tool=ship arguments={} failed=false code="" result=done`)
-	assert.Contains(t, out.String(), "ran call=2 took=1s")
+	assert.Equal(t, 2, strings.Count(out.String(), "tool=ship duration=1s"))
 	assert.NotContains(t, out.String(), "ended call=3")
 }

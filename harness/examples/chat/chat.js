@@ -33,8 +33,18 @@ function apply({keep, more, items = [], questions = [], running = false}) {
   byID("send").ariaDisabled = String(running)
   // Stop is enabled only when the turn has begun, so that it cannot overtake its message.
   byID("stop").ariaDisabled = String(!running && questions.length === 0)
-  // A default value does not replace what the user has typed.
-  input.defaultValue = list.children.length === 0 ? "Pack 1, pack 2, ship 1, ship 2, refund 3" : ""
+  if (unconfirmed && arrived.has(unconfirmed.id)) {
+    if (input.value === unconfirmed.message) input.value = ""
+    unconfirmed = undefined
+  }
+  suggest(list.children.length === 0 ? "Pack 1, pack 2, ship 1, ship 2, refund 3" : "")
+}
+
+/** @param {string} text */
+function suggest(text) {
+  if (input.defaultValue === text) return
+  input.defaultValue = text // unlike value, it does not replace what the user has typed
+  if (text && input.value === text) input.select()
 }
 
 /** @param {import("./draw.js").Question[]} questions */
@@ -78,6 +88,7 @@ byID("form").onsubmit = async event => {
   const fields = message === unconfirmed?.message ? unconfirmed : {id, message}
   unconfirmed = undefined
   input.value = ""
+  list.scrollIntoView(false)
   const hasArrived = await post("ask", fields)
   if (hasArrived) return
   unconfirmed = fields
@@ -109,6 +120,8 @@ function connect() {
   source = new EventSource("watch")
   source.onerror = reconnect // by itself, it would give up after a proxy's 502
   source.onmessage = event => {
+    const isBack = byID("connection").textContent !== ""
+    if (isBack && !unconfirmed) byID("error").textContent = ""
     byID("connection").textContent = ""
     after(45, reconnect) // the server sends something every 20 seconds
     apply(JSON.parse(event.data))

@@ -18,7 +18,7 @@ const endings = {
   done: "",
   stopped: "You have stopped this.",
   cancelled: "This was cancelled.",
-  failed: "This has failed.",
+  failed: "This has failed. Your message is kept, so write “go on” to try again.",
   interrupted: "This was interrupted. Calls that had started may have had an effect.",
 }
 
@@ -95,7 +95,10 @@ export function drawQuestion({call, reason = "may this run?"}, onAnswer) {
   const row = element("div", "question", element("span", "", drawCall(call), `: ${reason}`))
   for (const [answer, label] of [["yes", "Allow"], ["no", "Refuse"]]) {
     const button = element("button", answer, label)
-    button.onclick = () => onAnswer(answer)
+    button.onclick = event => {
+      // By the second click of a double click, another question can be under the pointer.
+      if (event.detail <= 1) onAnswer(answer)
+    }
     row.append(button)
   }
   return row

@@ -98,7 +98,7 @@ func (d *desk) startedCalls() int {
 
 func (w tab) say(text string) {
 	w.wait(`send.ariaDisabled !== "true"`)
-	w.do(chromedp.Evaluate[chromedp.Void](`message.value = ""`), chromedp.Focus("#message"), chromedp.KeyEvent(text+kb.Enter))
+	w.do(chromedp.Focus("#message"), chromedp.KeyEvent(text+kb.Enter))
 }
 
 func TestChat(t *testing.T) {
@@ -132,6 +132,8 @@ func TestChat(t *testing.T) {
 		w.shows("<img src=x>", "Allow")
 		assert.True(t, eval[bool](w, `[...document.querySelectorAll("html, main, .call *, .question")].every(e => e.scrollWidth <= e.clientWidth)`))
 		w.shoot("chat-phone")
+		w.do(chromedp.Evaluate[chromedp.Void](`void document.querySelector(".no").dispatchEvent(new MouseEvent("click", {detail: 2}))`))
+		time.Sleep(300 * time.Millisecond) // in which the second half of a double click would arrive
 		d.kill()
 		w.shows("No connection")
 		d.start()
@@ -181,7 +183,7 @@ func TestChat(t *testing.T) {
 	// The guide for services has this picture. Write it again as TestPicture describes.
 	t.Run("calls for different orders overlap", func(t *testing.T) {
 		w := newDesk(t, program).open(800)
-		w.do(chromedp.EmulateViewport(800, 470), chromedp.Click("#send"))
+		w.do(chromedp.EmulateViewport(800, 490), chromedp.Click("#send"))
 		w.shows("done", "done", "done", "done", "waiting", "Allow")
 		bars := eval[[]struct{ Left, Right float64 }](w, `[...document.querySelectorAll(".bar")].map(e => e.getBoundingClientRect().toJSON())`)
 		assert.Less(t, bars[1].Left, bars[0].Right)
