@@ -81,6 +81,8 @@ func TestAdmitRefusesOnlyNewMessagesAndClosesNoQuestion(t *testing.T) {
 		assert.NoError(t, errors.Join(h.ask("refund:a")().err, h.note("paid")().err, h.answer(q, true)().err))
 		assert.Equal(t, "refund:a\n[note] paid", h.told())
 		assert.Equal(t, "a", h.ran())
+		h.Admit = nil
+		assert.Equal(t, outcome{Reply: chat.Reply{Text: "one twö"}}, h.ask("hi")())
 	})
 }
 

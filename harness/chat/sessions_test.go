@@ -31,6 +31,7 @@ func TestRequestsRunInOrderAndAFloodIsRefusedAtOnce(t *testing.T) {
 		assert.Equal(t, 2*time.Second, time.Since(began))
 		assert.NoError(t, h.note("last")().err)
 		assert.Equal(t, strings.Join(want, "\n")+"\n[note] last", h.told())
+		assert.NoError(t, h.ask("more")().err, "there is room again")
 	})
 }
 

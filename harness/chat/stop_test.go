@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/chat"
@@ -106,6 +107,40 @@ func TestAMessageStaysStoppedIfItsConfigFailsOrItsWaitWouldEnd(t *testing.T) {
 			assert.NoError(t, h.stop()().err)
 			assert.ErrorIs(t, waiting().err, harness.ErrStopped)
 			assert.ErrorIs(t, h.replica().ask("work:b")().err, harness.ErrStopped)
+		})
+	}
+}
+
+func TestWhatAStopSaysOfAnotherWritersLastEvents(t *testing.T) {
+	timeout := session.Event{Type: session.Cancelled, At: "1"}
+	stop := session.Event{Type: session.Cancelled, At: "1", Stopped: true}
+	end := session.Event{Type: session.Ended, At: "1", Time: time.Unix(1, 0)} // by a clock that is behind
+	for name, tt := range map[string]struct {
+		before, after []session.Event
+		want          error
+	}{
+		"it is stopped there too":  {nil, []session.Event{stop, end}, nil},
+		"it was cancelled already": {[]session.Event{timeout}, []session.Event{end}, nil},
+		"only a note comes":        {[]session.Event{end}, []session.Event{{Type: session.Told, Message: new(session.Message)}}, nil},
+		"it times out":             {nil, []session.Event{timeout, end}, chat.ErrNotStopped},
+		"one call was cancelled":   {[]session.Event{{Type: session.Cancelled, At: "1.1.1"}}, []session.Event{end}, chat.ErrNotStopped},
+	} {
+		inBubble(t, func(t *testing.T, h *host) {
+			var stopping func() outcome
+			require.NoError(t, h.dir.Lead(t.Context(), id, func(_ context.Context, log *session.Log) error {
+				write := func(events ...session.Event) {
+					for _, e := range events {
+						_, err := log.Append(e)
+						require.NoError(t, errors.Join(err, log.Sync()))
+					}
+				}
+				write(session.Event{Type: session.Requested, At: "1.1"})
+				write(tt.before...)
+				stopping = h.stop()
+				write(tt.after...)
+				return nil
+			}))
+			assert.Equal(t, tt.want, stopping().err, name)
 		})
 	}
 }

@@ -6,7 +6,9 @@ import (
 	"log"
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -124,5 +126,31 @@ func TestAnOutageLosesNeitherAReportNorAStop(t *testing.T) {
 		assert.Contains(t, h.told(), "paid")
 		assert.ErrorIs(t, h.stop()().err, chat.ErrNotStopped)
 		assert.Equal(t, "refund:a|refund notRun|stopped", h.replica().shown())
+	})
+}
+
+func TestWorkHasNoTimeoutButItsNumberIsBounded(t *testing.T) {
+	inBubble(t, func(t *testing.T, h *host) {
+		var started atomic.Int32
+		var work func(context.Context)
+		work = func(ctx context.Context) {
+			if started.Add(1) < 40 {
+				_ = h.Go(ctx, id, work)
+			}
+			assert.NoError(t, sleep(ctx, time.Hour))
+		}
+		require.NoError(t, h.Go(t.Context(), id, work))
+		synctest.Wait()
+		assert.NoError(t, h.Shutdown(t.Context()))
+		assert.EqualValues(t, 32, started.Load())
+	})
+}
+
+func TestAnActionThatWaitsForItsOwnSessionGetsErrBusy(t *testing.T) {
+	inBubble(t, func(t *testing.T, h *host) {
+		assert.ErrorIs(t, h.do(func(ctx context.Context, _ *harness.Agent) (string, error) {
+			_, err := h.Ask(ctx, id, chat.Message{Text: "hi"})
+			return "", err
+		})().err, chat.ErrBusy)
 	})
 }
