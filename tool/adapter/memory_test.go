@@ -36,8 +36,12 @@ func TestNoWayInKeepsTheArgumentsOfFinishedCalls(t *testing.T) {
 	for name, open := range map[string]func(*testing.T) func(arguments string){
 		"domain": func(t *testing.T) func(string) {
 			domain := exec.NewDomain()
+			other, err := domain.Enqueue(exec.Request{Call: plan.Writes("other")}) // an empty queue forgets sooner
+			require.NoError(t, err)
+			t.Cleanup(other.Release)
 			return func(arguments string) {
-				_, err := tool.Run(t.Context(), tools, []tool.Call{{Name: "save", Arguments: arguments}}, exec.In(domain))
+				ctx := context.WithValue(t.Context(), record{}, arguments) // as an agent puts its log there
+				_, err := tool.Run(ctx, tools, []tool.Call{{Name: "save", Arguments: arguments}}, exec.In(domain))
 				require.NoError(t, err)
 			}
 		},
