@@ -25,11 +25,15 @@ func TestRandomRequestsKeepTheGuarantees(t *testing.T) {
 	if os.Getenv("KEYWAVE_EXHAUSTIVE") != "" {
 		seeds = 40
 	}
+	calls := 0
 	for seed := range seeds {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			inBubble(t, func(t *testing.T, h *host) { playRandomly(t, h, rand.New(rand.NewPCG(seed, 1))) })
+		inBubble(t, func(t *testing.T, h *host) {
+			t.Log("seed", seed)
+			playRandomly(t, h, rand.New(rand.NewPCG(seed, 1)))
+			calls += len(strings.Fields(h.ran()))
 		})
 	}
+	assert.Greater(t, calls, 3*int(seeds), "so few calls would show nothing")
 }
 
 func playRandomly(t *testing.T, h *host, random *rand.Rand) {
@@ -51,7 +55,7 @@ func playRandomly(t *testing.T, h *host, random *rand.Rand) {
 		for i := range random.IntN(4) {
 			task += fmt.Sprintf(" %s:%s-%d-%d", pick("work", "refund", "refund", "crash", "print"), pick("a", "b"), round, i)
 		}
-		switch pick("ask", "ask", "repeat", "answer", "answer", "answer", "report", "stop", "watch") {
+		switch pick("ask", "ask", "ask", "repeat", "repeat", "answer", "answer", "answer", "report", "stop", "watch") {
 		case "ask":
 			sent = append(sent, task)
 			h.ask(task)
@@ -81,13 +85,12 @@ func playRandomly(t *testing.T, h *host, random *rand.Rand) {
 		case "watch":
 			tabs = append(tabs, h.watch(time.Duration(random.IntN(3))*time.Second))
 		}
-		time.Sleep(time.Duration(random.IntN(3)*random.IntN(20)) * 100 * time.Millisecond)
+		time.Sleep(time.Duration(random.IntN(3)*random.IntN(30)) * 100 * time.Millisecond)
 		synctest.Wait()
 	}
 	require.NoError(t, h.Shutdown(t.Context()))
 	time.Sleep(10 * time.Second)
 	fresh, told := h.snapshot(), h.told()
-	assert.NotEmpty(t, h.ran())
 	for _, w := range tabs {
 		assert.Equal(t, fresh, w.sum())
 	}
