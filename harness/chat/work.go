@@ -61,6 +61,9 @@ func (r *request) reportCrash() error {
 		return err
 	}
 	defer report.leave()
+	if err := report.awaitEarlier(); err != nil { // one of them may still have to create the log
+		return err
+	}
 	if !report.mayHaveLog() {
 		return nil
 	}

@@ -100,6 +100,9 @@ func TestAPanicOfWorkIsLoggedAndToldToTheModel(t *testing.T) {
 	log.SetOutput(&logged)
 	defer log.SetOutput(os.Stderr)
 	inBubble(t, func(t *testing.T, h *host) {
+		h.Config = func(ctx context.Context, _ string) (harness.Config, error) {
+			return h.config, sleep(ctx, time.Second) // so the panic comes before there is a log
+		}
 		h.ask("hi")
 		require.NoError(t, h.Go(t.Context(), id, func(context.Context) { panic("SECRET") }))
 		assert.NoError(t, h.Shutdown(t.Context()))
