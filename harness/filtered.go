@@ -49,6 +49,5 @@ func isBlocked(m session.Message, err error) bool {
 
 func emptiedByFilter(m session.Message) bool {
 	reason, _, _ := strings.Cut(m.StopReason, ":") // a category can follow
-	isEmpty := m.Text() == "" && len(m.Calls) == 0
-	return m.CutOff && isEmpty && withdrawsCalls(reason)
+	return cutOffEmpty(m) && withdrawsCalls(reason) && !isMalformed(m)
 }

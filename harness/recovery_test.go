@@ -180,7 +180,7 @@ func TestRefusalThatPassesByItselfCutsNothing(t *testing.T) {
 			case requests < 5:
 				return calls("read"), nil
 			case requests == 5:
-				return session.Message{CutOff: true, StopReason: "MALFORMED_FUNCTION_CALL"}, refusal
+				return session.Message{CutOff: true, StopReason: "OTHER"}, refusal
 			}
 			return says("done"), nil
 		}

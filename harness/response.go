@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/keywave-go/keywave/harness/internal/malformed"
 	"github.com/keywave-go/keywave/harness/internal/toolong"
 	"github.com/keywave-go/keywave/harness/session"
 )
@@ -51,5 +52,13 @@ func (r response) failure() (session.Message, error) {
 // reasoning, that is not so, and each further request would cost as much.
 func cutOffAtOnce(m session.Message) bool {
 	const fewTokens = 16
-	return m.CutOff && m.Text() == "" && len(m.Calls) == 0 && m.Usage.Output <= fewTokens
+	return cutOffEmpty(m) && m.Usage.Output <= fewTokens && !isMalformed(m)
 }
+
+// isMalformed reports whether the server has accepted a request, but discarded all that the model
+// wrote. That says nothing against the conversation.
+func isMalformed(m session.Message) bool {
+	return cutOffEmpty(m) && malformed.IsReason(m.StopReason)
+}
+
+func cutOffEmpty(m session.Message) bool { return m.CutOff && m.Text() == "" && len(m.Calls) == 0 }

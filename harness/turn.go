@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/keywave-go/keywave/harness/internal/deadline"
+	"github.com/keywave-go/keywave/harness/internal/malformed"
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -228,10 +229,15 @@ func cutOff(answer session.Message) error {
 	if !answer.CutOff {
 		return nil
 	}
-	if emptiedByFilter(answer) {
-		return fmt.Errorf("%w (%s): %w", ErrCutOff, answer.StopReason, ErrFiltered)
+	reason := cmp.Or(answer.StopReason, "the provider does not say why")
+	err := fmt.Errorf("%w (%s)", ErrCutOff, reason)
+	switch {
+	case emptiedByFilter(answer):
+		return fmt.Errorf("%w: %w", err, ErrFiltered)
+	case isMalformed(answer):
+		return malformed.Mark(err)
 	}
-	return fmt.Errorf("%w (%s)", ErrCutOff, cmp.Or(answer.StopReason, "the provider does not say why"))
+	return err
 }
 
 // steps runs one step after the other.

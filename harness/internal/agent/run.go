@@ -12,6 +12,7 @@ import (
 
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/internal/command"
+	"github.com/keywave-go/keywave/harness/internal/malformed"
 	"github.com/keywave-go/keywave/harness/internal/screen"
 	"github.com/keywave-go/keywave/harness/internal/stopnote"
 	"github.com/keywave-go/keywave/harness/openai"
@@ -211,6 +212,11 @@ func ask(ctx context.Context, agent *harness.Agent, log *session.Log, text strin
 	return agent.Ask(ctx, text)
 }
 
+// afterMalformed names several remedies, because providers do not say why the model has failed.
+const afterMalformed = "the provider could not use what the model wrote; if that keeps happening, " +
+	"ask for smaller steps, raise the provider's limit with --request, " +
+	"or shorten a long conversation with --window"
+
 // advise adds to the error of a turn what can help, if anything can. Again says how to repeat the
 // turn.
 func advise(err error, again string) error {
@@ -220,6 +226,10 @@ func advise(err error, again string) error {
 			"in the entry of their server", err)
 	case errors.Is(err, harness.ErrFiltered):
 		return fmt.Errorf("%w; %s", err, afterBlock)
+	case malformed.IsMarked(err) && again == "":
+		return fmt.Errorf("%w; %s", err, afterMalformed)
+	case malformed.IsMarked(err):
+		return fmt.Errorf("%w; %s; to try again, %s", err, afterMalformed, again)
 	case again == "":
 		return err
 	case errors.Is(err, harness.ErrCutOff):
