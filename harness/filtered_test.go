@@ -26,7 +26,7 @@ const (
 	blockedRemark = " is left out, because the provider has blocked a request that had it."
 	noMessage     = "[This message" + blockedRemark + askInstead
 	askInstead    = " It may have been a no, so ask the user instead of assuming consent.]"
-	noResult      = "[This result" + blockedRemark + "]"
+	noResult      = "[This result" + blockedRemark + " If it could hold a person's answer, do not assume consent.]"
 	noNote        = "[This note" + blockedRemark + askInstead
 	noAnswer      = "[This answer" + blockedRemark + "]"
 	hasRun        = "[The call has run. Do not repeat it to get its result.] "
@@ -219,6 +219,17 @@ func TestARefusedApprovalOutlivesABlock(t *testing.T) {
 		}
 		c.hasRead("user: Look. assistant: fetch() tool: [The call was not run.] " + noResult + ` user: [The user has refused fetch "".]` + want)
 	}
+}
+
+func TestANoThatGoesWithABlockedResultLeavesAWarning(t *testing.T) {
+	c := newFilteredChat(t, "error")
+	confirm := newTool(t, tool.Spec[none, string]{Name: "confirm", External: true})
+	c.config.Tools = newSet(t, c.config.Tools.Lookup("fetch"), confirm)
+	c.config.Pipeline = &tool.Pipeline{Approve: func(context.Context, tool.Question) (tool.Answer, error) {
+		return tool.Answer{Result: new(tool.Text("No, thanks."))}, nil
+	}}
+	require.NoError(t, c.say("Look.", calls("fetch", "confirm")))
+	c.hasRead("user: Look. assistant: fetch() confirm() tool: " + hasRun + noResult + " " + hasRun + noResult)
 }
 
 func TestABlockedAnswerGoesWithTheSecondMessage(t *testing.T) {
