@@ -270,13 +270,15 @@ var (
 	filterCode = regexp.MustCompile(`\b(content_filter|content_policy_violation|(cyber|bio)_policy|` +
 		`data_inspection_failed|1301)\b`) // the number is Zhipu's
 	filterWords = regexp.MustCompile(`(?i)ContentPolicyViolationError|DataInspectionFailed|` +
-		`content management policy|content exists risk|(input|prompt) was flagged`)
+		`content management policy|content exists risk|(input|prompt) was flagged|` +
+		`limited access to this content for safety reasons|violated guardrail policy`)
 )
 
 // namesFilter does not look for codes in the message, where one can be the name of a tool.
 func (s *serverError) namesFilter() bool {
 	blamesRequest := s.status == http.StatusBadRequest || s.status == http.StatusForbidden
-	isNamed := filterCode.MatchString(s.codes()) || filterWords.MatchString(s.ownWords())
+	codes := s.codes() + " " + s.member("error_type") // OpenRouter's code only repeats the status
+	isNamed := filterCode.MatchString(codes) || filterWords.MatchString(s.ownWords())
 	return blamesRequest && isNamed
 }
 

@@ -35,6 +35,10 @@ func TestOnlyANamedContentFilterIsErrFiltered(t *testing.T) {
 		{400, `"message":"See the content management policy."`, true, false},
 		{400, `"message":"Content Exists Risk"`, true, false},
 		{403, `"message":"Your input was flagged."`, true, false},
+		{400, `"code":"invalid_prompt","message":"Invalid prompt: we've limited access to this content for safety reasons."`, true, false},
+		{400, `"message":{"error":"Violated guardrail policy"},"type":"None","code":"400"`, true, false},
+		{400, `"message":"{'error': 'Violated guardrail policy', 'response': 'No.'}","code":"400"`, true, false},
+		{403, `"code":403,"message":"No.","metadata":{"error_type":"content_policy_violation"}`, true, false},
 		{inResponses, `"code":"invalid_prompt","message":"Your prompt was flagged."`, true, false},
 		{inResponses, `"code":"cyber_policy"`, true, true},
 
@@ -43,6 +47,7 @@ func TestOnlyANamedContentFilterIsErrFiltered(t *testing.T) {
 		{400, `"message":"Duplicate function content_filter."`, false, false},
 		{400, `"message":"Wrong type [input_value='my prompt was flagged']"`, false, false},
 		{403, `"code":"policy_violation","message":"This account is suspended."`, false, false},
+		{400, `"code":400,"message":"A role is wrong.","metadata":{"error_type":"invalid_prompt"}`, false, false},
 		{429, `"code":"content_filter"`, false, false},
 		{500, `"code":"content_filter"`, false, false},
 	} {
