@@ -38,6 +38,20 @@ func (c cutter) trials(hasNewTask, isFinal bool) (cuts []session.Cut) {
 	return cuts
 }
 
+// sparingCalls returns a cut to try before a guess that drops the newest calls, or false if there
+// is none. The model would make those calls again, although an unknown filter may object only to
+// their results. So this cut takes those results, and brings back all that other guesses have taken.
+func (c cutter) sparingCalls(guess session.Cut) (session.Cut, bool) {
+	step := c.suspects().resultsOf
+	dropsCalls := c.logged.Steps < step && step <= guess.Steps
+	hasResults := c.logged.Bytes[step] != filtered.Limit
+	if !dropsCalls || !hasResults {
+		return guess, false
+	}
+	c.now = c.logged
+	return c.blockingStep(step), true
+}
+
 // blockingMessages returns the candidate without some messages.
 func (c cutter) blockingMessages(messages []*session.UserMessage) session.Cut {
 	cut := cloneCut(c.now)

@@ -13,8 +13,8 @@ import (
 // See "Content filters" in the package documentation.
 var ErrFiltered = filtered.Err
 
-// maxRecoveries is how many blocked steps a turn can recover from. A model that ignores the remark
-// would otherwise repeat the call with the blocked result without end.
+// maxRecoveries is how many blocked steps a turn can recover from, whether the filter is known or
+// only guessed. A model that ignores the remark would otherwise repeat its call without end.
 const maxRecoveries = 10
 
 // askOrRecover asks the model. If a filter blocks the request, it tries requests without the texts
@@ -24,7 +24,7 @@ func (s *step) askOrRecover(r Request, hasNewTask bool) (session.Message, error)
 	if isBlocked(m, err) && !filtered.IsFinal(err) {
 		m, err = s.ask(r, s.loggedCut()) // a cut is permanent, and a filter can err once
 	}
-	if !isBlocked(m, err) || s.recoveries == maxRecoveries {
+	if !isBlocked(m, err) || s.recoveries >= maxRecoveries {
 		return m, err
 	}
 	s.recoveries++

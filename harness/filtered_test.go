@@ -43,6 +43,10 @@ var blocks = map[string]func(harness.Request) (session.Message, error){
 	"thought": func(harness.Request) (session.Message, error) {
 		return session.Message{CutOff: true, StopReason: "content_filter", Usage: session.Usage{Output: 99}}, nil
 	},
+	"unexplained": func(harness.Request) (session.Message, error) { return session.Message{}, errUnexplained },
+	"unnamed": func(harness.Request) (session.Message, error) {
+		return session.Message{CutOff: true, StopReason: "OTHER"}, nil
+	},
 	"final": func(harness.Request) (session.Message, error) {
 		return session.Message{}, filtered.Final(errors.New("refused"))
 	},
