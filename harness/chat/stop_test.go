@@ -126,6 +126,89 @@ func TestObserveKnowsTheUserIfAStopOvertakesAnApproval(t *testing.T) {
 	})
 }
 
+// answerLate approves a question a minute after it has got the log.
+func (h *host) answerLate(q session.Question) func() outcome {
+	return h.do(func(ctx context.Context, a *harness.Agent) (string, error) {
+		time.Sleep(time.Minute)
+		return a.Answer(ctx, q.ID, tool.Answer{Allow: true})
+	})
+}
+
+func TestConfigGetsALiveContextIfAStopOvertakesAnApproval(t *testing.T) {
+	for timeout, want := range map[time.Duration]error{0: nil, 10 * time.Second: chat.ErrNotStopped} {
+		inBubble(t, func(t *testing.T, h *host) {
+			h.Timeout = timeout
+			h.Config = func(ctx context.Context, _ string) (harness.Config, error) {
+				assert.NoError(t, ctx.Err())
+				return h.config, ctx.Err()
+			}
+			answering := h.answerLate(h.ask("refund:a")().Questions[0])
+			assert.ErrorIs(t, h.stop()().err, want)
+			assert.ErrorIs(t, answering().err, harness.ErrStopped)
+			assert.Equal(t, "refund:a|refund notRun|stopped", h.shown())
+			assert.NotZero(t, h.snapshot().Items[2].Time, "the turn has ended")
+		})
+	}
+}
+
+func TestAConfigThatHangsAfterAnOvertakenApprovalIsCancelled(t *testing.T) {
+	for shutsDown, want := range map[bool]time.Duration{false: 11 * time.Minute, true: 130 * time.Second} {
+		inBubble(t, func(t *testing.T, h *host) {
+			answering, began := h.answerLate(h.ask("refund:a")().Questions[0]), time.Now()
+			h.Config = func(ctx context.Context, _ string) (harness.Config, error) {
+				return h.config, sleep(ctx, time.Hour)
+			}
+			defer h.stop()()
+			if shutsDown {
+				ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+				defer cancel()
+				assert.ErrorIs(t, h.Shutdown(ctx), context.DeadlineExceeded)
+			}
+			assert.Empty(t, answering().Questions)
+			assert.Equal(t, want, time.Since(began).Round(time.Second))
+		})
+	}
+}
+
+// A stalling context holds up whoever has just cancelled a child of it, as a busy machine can.
+type stalling struct {
+	context.Context
+	never, until chan struct{}
+}
+
+func (s stalling) Done() <-chan struct{}        { return s.never }
+func (s stalling) AfterFunc(func()) func() bool { return func() bool { <-s.until; return true } }
+
+type stallingLogs struct {
+	chat.Logs
+	until chan struct{}
+}
+
+func (l stallingLogs) Lead(ctx context.Context, id string, f func(context.Context, *session.Log) error) error {
+	return l.Logs.Lead(ctx, id, func(ctx context.Context, log *session.Log) error {
+		return f(stalling{ctx, make(chan struct{}), l.until}, log)
+	})
+}
+
+// This test has no bubble, because the stalled stop holds a mutex.
+func TestAnActionThatHasSeenTheStopCannotApproveACall(t *testing.T) {
+	h := newHost(t, chat.Dir(t.TempDir()))
+	h.config.MaxSteps = 1 // streaming an answer would need that mutex
+	paused, err := h.Ask(t.Context(), id, chat.Message{Text: "refund:a"})
+	require.NoError(t, err)
+	answered, stopped := make(chan struct{}), make(chan error)
+	h.Logs = stallingLogs{h.Logs, answered}
+	_, err = h.Do(t.Context(), id, func(ctx context.Context, a *harness.Agent, _ *session.Log) (string, error) {
+		defer close(answered)
+		go func() { stopped <- h.Stop(t.Context(), id) }()
+		<-ctx.Done()
+		return a.Answer(context.WithoutCancel(ctx), paused.Questions[0].ID, tool.Answer{Allow: true})
+	})
+	assert.ErrorIs(t, err, harness.ErrStopped)
+	assert.NoError(t, <-stopped)
+	assert.Empty(t, h.ran())
+}
+
 func TestAStopDuringAdmitDropsTheMessage(t *testing.T) {
 	inBubble(t, func(t *testing.T, h *host) {
 		h.Admit = func(ctx context.Context, _ string, _ chat.Message) error { return sleep(ctx, time.Minute) }
