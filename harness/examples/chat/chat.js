@@ -66,13 +66,16 @@ function showQuestions(questions) {
   if (hadFocus) input.focus()
 }
 
-// A page that is kept for the back button would hold a connection until its turn ends, and after a
-// few new chats none would be left for Stop. The turn continues without it.
 let requests = new AbortController()
-window.onpagehide = () => {
+
+// A request holds a connection until its turn ends, so after a few of them none is left for Stop.
+// This frees those of the page. The turn continues without them.
+function hangUp() {
   requests.abort()
   requests = new AbortController()
 }
+
+window.onpagehide = hangUp // the browser may keep the page for the back button
 
 const noReply = "The server has not replied."
 
@@ -86,7 +89,10 @@ async function post(path, fields) {
   const keepalive = path === "stop" // it must arrive even if the user leaves at once
   const signal = keepalive ? undefined : requests.signal
   const request = {method: "POST", body: new URLSearchParams(fields), keepalive, signal}
-  const problem = await fetch(path + location.search, request)
+  const reply = fetch(path + location.search, request)
+  // Waiting for the planned reconnect would hide the turn, and the user would send the message again.
+  if (source?.readyState === EventSource.CLOSED) connect()
+  const problem = await reply
     .then(response => response.status > 500 ? noReply : response.text()) // those come from a proxy
     .catch(() => noReply)
   const isStored = arrived.has(fields.id)
@@ -95,12 +101,14 @@ async function post(path, fields) {
   return isStored || !problem
 }
 
+const isRunning = () => byID("send").ariaDisabled === "true"
+
 /** @type {{id: string, message: string} | undefined} It may have arrived, so it keeps its ID. */
 let unconfirmed
 
 byID("form").onsubmit = async event => {
   event.preventDefault()
-  if (byID("send").ariaDisabled === "true") return
+  if (isRunning()) return
   const message = input.value
   const fields = message === unconfirmed?.message ? unconfirmed : {id: randomID(), message}
   unconfirmed = undefined
@@ -113,7 +121,9 @@ byID("form").onsubmit = async event => {
 }
 
 byID("stop").onclick = () => {
-  if (byID("stop").ariaDisabled !== "true") post("stop", {})
+  if (byID("stop").ariaDisabled === "true") return
+  if (isRunning()) hangUp() // before that, a message that is on its way would seem to be lost
+  post("stop", {})
 }
 
 /** @type {EventSource | undefined} */

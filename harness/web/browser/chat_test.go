@@ -39,7 +39,7 @@ type desk struct {
 	target            atomic.Pointer[url.URL]
 	asks, lostAnswers atomic.Int32
 	buffers           atomic.Bool
-	stops             sync.Mutex // holding it keeps stops on their way
+	stops, messages   sync.Mutex // holding one keeps those requests on their way
 }
 
 func newDesk(t *testing.T, program string, env ...string) *desk {
@@ -58,6 +58,7 @@ func newDesk(t *testing.T, program string, env ...string) *desk {
 			d.asks.Add(1)
 			panic(http.ErrAbortHandler)
 		case r.URL.Path == "/ask":
+			d.awaitMessages()
 			proxy.ServeHTTP(w, r)
 			d.asks.Add(1)
 		case r.URL.Path == "/stop":
@@ -72,6 +73,11 @@ func newDesk(t *testing.T, program string, env ...string) *desk {
 	d.start()
 	t.Cleanup(func() { d.kill(); server.CloseClientConnections(); server.Close() })
 	return d
+}
+
+func (d *desk) awaitMessages() {
+	d.messages.Lock()
+	defer d.messages.Unlock()
 }
 
 func (d *desk) start() {
@@ -246,6 +252,60 @@ func TestChat(t *testing.T) {
 		}
 		w.do(chromedp.Click("#stop"))
 		w.shows("You have stopped this.")
+	})
+
+	t.Run("five busy tabs leave a connection for a stop", func(t *testing.T) {
+		model := agenttest.NewModel(t)
+		d := newDesk(t, program, "OPENAI_MODEL=m", "OPENAI_BASE_URL="+model.URL)
+		var w tab
+		for i := range 5 {
+			w = d.open(880)
+			w.leaveBy(`document.getElementById("new").click()`)
+			w.say("hello")
+			w.shows("Working…")
+			if i < 4 {
+				w.do(chromedp.Evaluate[chromedp.Void](`Object.defineProperty(document, "hidden", {value: true})
+					void document.dispatchEvent(new Event("visibilitychange"))`))
+			}
+		}
+		w.do(chromedp.Click("#stop"))
+		w.shows("You have stopped this.")
+		assert.Empty(t, w.text("#error")+eval[string](w, `message.value`))
+	})
+
+	t.Run("a stop does not take back a message that is on its way", func(t *testing.T) {
+		d := newDesk(t, program)
+		w := d.open(880)
+		w.say("refund 1")
+		w.shows("Allow")
+		d.messages.Lock()
+		deliver := sync.OnceFunc(d.messages.Unlock)
+		defer deliver()
+		w.say("hello")
+		w.do(chromedp.Click("#stop"))
+		w.shows("You have stopped this.")
+		assert.Empty(t, eval[string](w, `message.value`))
+		deliver()
+		w.shows("hello", "by their numbers.")
+	})
+
+	t.Run("a message or an approval ends the pause before a reconnect", func(t *testing.T) {
+		d := newDesk(t, program)
+		w := d.open(880)
+		w.do(chromedp.Evaluate[chromedp.Void](`void (Math.random = () => 1000)`)) // over an hour
+		restart := func() {
+			d.kill()
+			w.shows("No connection")
+			d.start()
+		}
+		restart()
+		w.say("refund 1")
+		w.shows("refund 1", "Allow")
+		w.wait(`working.hidden`)
+		restart()
+		w.do(chromedp.Click(".yes"))
+		w.shows("refund is done.")
+		assert.Equal(t, 1, d.startedCalls())
 	})
 
 	t.Run("a slow stop arrives although the user has begun a new chat", func(t *testing.T) {
