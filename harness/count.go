@@ -1,37 +1,33 @@
 package harness
 
 import (
-	"bytes"
-	"encoding/json"
+	"fmt"
 	"slices"
 
 	"github.com/keywave-go/keywave/harness/session"
 	"github.com/keywave-go/keywave/tool"
 )
 
-// signedMembers are what package openai keeps for LiteLLM: signatures, and a second copy of the
-// reasoning. Some servers count none of that. For others, a signature holds the whole thinking,
-// which can be most of a request. So the agent goes by what the server has counted.
-var signedMembers = []string{"thinking_blocks", "reasoning_items", "provider_specific_fields"}
+// A count has the tokens of a request: those estimated for its text, and those that were counted.
+type count struct{ sent, counted int }
 
-// signedBytes returns the size of the signed reasoning in a provider's own form of a message.
-func signedBytes(native json.RawMessage) int {
-	isStored := func(name string) bool { return bytes.Contains(native, []byte(name)) }
-	if !slices.ContainsFunc(signedMembers, isStored) { // saves decoding all other reasoning
-		return 0
+// checkCount warns, once in a turn, if the server has counted far fewer tokens than were sent. It
+// shortens nothing, because some servers do not count what they have in a cache.
+func (s *step) checkCount(request size, counted int, tools []*tool.Tool) error {
+	const margin = 1000 // tokens; smaller differences say nothing
+	last, sent := s.last, request.text/bytesPerToken
+	s.last = count{sent, counted}
+	s.learnCount(request, counted, tools)
+	stuck := sent > last.sent && counted <= last.counted
+	if s.warned || counted <= 0 || sent < counted+margin || sent < 2*counted && !stuck {
+		return nil
 	}
-	var members map[string]json.RawMessage
-	_ = json.Unmarshal(native, &members) // any other shape has none
-	total := 0
-	for _, name := range signedMembers {
-		total += len(members[name])
-	}
-	return total
-}
-
-// withSigned returns the size for a server that counts a share of the signed reasoning.
-func (s size) withSigned(share float64) size {
-	return size{text: s.text, other: s.other + int(share*float64(s.signed))}
+	s.warned = true
+	_, err := s.log.Append(session.Event{Type: session.Warned, At: s.at, Text: fmt.Sprintf(
+		"The server counted %d tokens, but about %d were sent. It seems to cut the input, so the model "+
+			"may not see the task. Raise the server's context length, or set the agent's window to it.",
+		counted, sent)})
+	return err
 }
 
 // learnCount divides what the server has counted beyond the estimate of a request between its

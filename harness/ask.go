@@ -4,13 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"strings"
 	"sync"
 	"sync/atomic"
 
 	"github.com/keywave-go/keywave/harness/internal/filtered"
 	"github.com/keywave-go/keywave/harness/session"
-	"github.com/keywave-go/keywave/tool"
 )
 
 // ErrTooLong is wrapped by the error of a [Model] that cannot take the conversation. The agent then
@@ -153,22 +151,6 @@ func (s *step) sendOnce(r Request, beforeText func()) response {
 	return response{message: message, err: err, streamed: streamed.Load()}
 }
 
-// overWindow reports whether a request is too large for [Config.Window], and can be made to fit. If
-// it cannot, the server decides: the size is only an estimate.
-func (s *step) overWindow(request size, tools []*tool.Tool, base session.Cut) bool {
-	room := s.config.Window - s.config.Window/8 - s.uncounted // the answer needs room too
-	if s.config.Window == 0 || request.withSigned(s.signedShare).tokens() <= room {
-		return false
-	}
-	least := Request{Tools: tools}
-	s.log.View(func(v *session.View) {
-		c := newCutter(v, base)
-		c.forgets = s.config.ForgetTurns
-		least.Messages = c.messages(c.last())
-	})
-	return sizeOf(least).tokens() <= room
-}
-
 // causeOfCut tells the user why a cut was made. Refused is nil unless the server may have objected
 // to the length.
 func causeOfCut(base baseCut, refused *response) string {
@@ -226,72 +208,4 @@ func (s *step) giveUp(refused *response) (session.Message, error) {
 	}
 	return session.Message{}, fmt.Errorf(
 		"model: %w; the instructions, tools and messages of the user alone do not fit: %s", err, advice)
-}
-
-// A count has the tokens of a request: those estimated for its text, and those that were counted.
-type count struct{ sent, counted int }
-
-// checkCount warns, once in a turn, if the server has counted far fewer tokens than were sent. It
-// shortens nothing, because some servers do not count what they have in a cache.
-func (s *step) checkCount(request size, counted int, tools []*tool.Tool) error {
-	const margin = 1000 // tokens; smaller differences say nothing
-	last, sent := s.last, request.text/bytesPerToken
-	s.last = count{sent, counted}
-	s.learnCount(request, counted, tools)
-	stuck := sent > last.sent && counted <= last.counted
-	if s.warned || counted <= 0 || sent < counted+margin || sent < 2*counted && !stuck {
-		return nil
-	}
-	s.warned = true
-	_, err := s.log.Append(session.Event{Type: session.Warned, At: s.at, Text: fmt.Sprintf(
-		"The server counted %d tokens, but about %d were sent. It seems to cut the input, so the model "+
-			"may not see the task. Raise the server's context length, or set the agent's window to it.",
-		counted, sent)})
-	return err
-}
-
-// Each provider has a tokenizer of its own, so these are rough.
-const (
-	bytesPerToken = 4
-	fileBytes     = 1500 * bytesPerToken // an image costs by its pixels, not by its bytes
-	frameBytes    = 8 * bytesPerToken    // around a message or a call
-)
-
-// A size estimates a request, in bytes of ordinary text.
-type size struct {
-	text   int // what every server counts
-	other  int // files, reasoning and framing
-	signed int // signed reasoning, which is no part of the estimate: see [size.withSigned]
-}
-
-func (s size) bytes() int  { return s.text + s.other }
-func (s size) tokens() int { return s.bytes() / bytesPerToken }
-
-func sizeOf(r Request) (s size) {
-	for _, t := range r.Tools {
-		s.text += len(t.Name) + len(t.Description)
-		s.other += len(t.Parameters)
-	}
-	for _, m := range r.Messages {
-		signed := signedBytes(m.Native)
-		s.signed += signed
-		s.other += len(m.Native) - signed + frameBytes*(1+len(m.Calls))
-		s.add(m.Content)
-		for _, c := range m.Calls {
-			s.text += len(c.Name) + len(c.Arguments)
-		}
-		for _, result := range m.Results {
-			s.add(result.Content)
-		}
-	}
-	return s
-}
-
-func (s *size) add(content []tool.Block) {
-	for _, b := range content {
-		s.text += len(b.Text) + len(b.JSON) - 3*strings.Count(b.Text, "    ") // indentation is cheap
-		if b.File != nil {
-			s.other += fileBytes
-		}
-	}
 }
