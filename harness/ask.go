@@ -3,8 +3,6 @@ package harness
 import (
 	"errors"
 	"fmt"
-	"reflect"
-	"sync"
 	"sync/atomic"
 
 	"github.com/keywave-go/keywave/harness/internal/filtered"
@@ -17,101 +15,40 @@ import (
 // [Agent.Ask] returns ErrTooLong only if there is nothing more to leave out.
 var ErrTooLong = errors.New("the conversation is too long for the model")
 
-// minSuspectTokens is the size from which a conversation may be too long for some model.
-const minSuspectTokens = 1000
-
-// A baseCut is what the first request of [step.ask] leaves out. Cuts for room add to it.
-type baseCut struct {
-	cut session.Cut
-
-	// isTrial says that the log does not have this cut yet: it is a guess at what a filter blocks.
-	isTrial bool
-}
-
-func (s *step) loggedCut() (base baseCut) {
-	s.log.View(func(v *session.View) { base.cut = v.Cut })
-	return base
-}
-
 // ask sends the conversation to the model, and shortens it as often as it takes. A cut enters the
 // log only when the model accepts the request, so cuts that do not help lose nothing.
 func (s *step) ask(r Request, base baseCut) (session.Message, error) {
-	cut := base.cut
 	if !s.hasRecalled {
 		s.recallCount(r.Tools)
 		s.hasRecalled = true
 	}
-	var refused *response      // the first one
-	var postponed *session.Cut // not nil while a request without the newest results is tried
-	hasBlamedResults := false
-	record := func() error {
-		if postponed != nil {
-			s.recoveries++
-			return s.recordCut(cut, "The server has answered only a request without the newest results. ")
-		}
-		return s.recordCut(cut, causeOfCut(base, refused))
-	}
-	accept := func() error { return nil }
-	if base.isTrial {
-		accept = record
-	}
+	search := s.newCutSearch(base)
 	for s.ctx.Err() == nil {
-		s.log.View(func(v *session.View) { r.Messages = newCutter(v, cut).messages(cut) })
+		r.Messages = search.messages()
 		size := sizeOf(r)
 		if !s.overWindow(size, r.Tools, base.cut) {
-			got := s.send(r, func() {
-				// People should see a cut before the text. But a block can still follow some text,
-				// so a trial counts only when its answer is whole.
-				if !base.isTrial {
-					_ = accept() // if the log has failed, so does its next event
-				}
-			})
-			if got.blocked() {
-				s.restoreCut(base)
+			got := s.send(r, search.storeBeforeText)
+			switch {
+			case got.blocked():
+				search.takeBack()
 				return got.failure()
-			}
-			if got.succeeded() {
-				if err := accept(); err != nil {
+			case got.succeeded():
+				if err := search.store(); err != nil {
 					return got.message, err
 				}
 				return got.message, s.checkCount(size, got.message.Usage.Input, r.Tools)
-			}
-			worthTrying := refused != nil || sizeOf(Request{Messages: r.Messages}).tokens() >= minSuspectTokens
-			mayBeTooLong := got.tooLong() || got.unexplained() && worthTrying
-			if !mayBeTooLong || s.ctx.Err() != nil {
+			case !search.mayHelp(got, r.Messages) || s.ctx.Err() != nil:
 				return got.failure()
-			}
-			if refused == nil {
-				refused = &got
-				if !got.tooLong() {
+			case search.refused == nil:
+				search.refused = &got
+				if search.isGuessing() {
 					continue // a cut is permanent, so first see whether the same request fails again
 				}
 			}
 		}
-		accept = sync.OnceValue(record)
-		if postponed != nil {
-			cut, postponed = *postponed, nil
-			continue
-		}
-		found := false
-		s.log.View(func(v *session.View) {
-			c := newCutter(v, cut)
-			c.logged = base.cut
-			c.guessing = refused != nil && !refused.tooLong()
-			c.tooLarge = refused != nil && refused.tooLarge()
-			c.signedShare, c.forgets = s.signedShare, s.config.ForgetTurns
-			cut, found = c.next()
-			if !found || !c.guessing || hasBlamedResults {
-				return
-			}
-			withoutResults, sparesCalls := c.sparingCalls(cut)
-			if sparesCalls {
-				cut, postponed, hasBlamedResults = withoutResults, new(cut), true
-				found = s.recoveries < maxRecoveries
-			}
-		})
+		found := search.advance()
 		if !found {
-			return s.giveUp(refused)
+			return s.giveUp(search.refused)
 		}
 	}
 	return session.Message{}, s.ctx.Err()
@@ -151,39 +88,8 @@ func (s *step) sendOnce(r Request, beforeText func()) response {
 	return response{message: message, err: err, streamed: streamed.Load()}
 }
 
-// causeOfCut tells the user why a cut was made. Refused is nil unless the server may have objected
-// to the length.
-func causeOfCut(base baseCut, refused *response) string {
-	switch {
-	case base.isTrial:
-		return "The provider has blocked a request. "
-	case refused != nil && !refused.tooLong():
-		return "The context seems to be full: the server has answered only a shorter request. "
-	}
-	return "The context is full. "
-}
-
-// recordCut adds a cut to the log.
-func (s *step) recordCut(cut session.Cut, cause string) error {
-	s.last = count{}
-	var described string
-	s.log.View(func(v *session.View) { described = newCutter(v, cut).describe() })
-	_, err := s.log.Append(session.Event{Type: session.Shortened, At: s.at, Cut: &cut, Text: cause + described})
-	return err
-}
-
-// restoreCut takes back a cut that the log has got with the first words of an answer which was then
-// blocked. That cut may have made room only for the blocked text.
-func (s *step) restoreCut(base baseCut) {
-	if base.isTrial || reflect.DeepEqual(s.loggedCut(), base) { // nothing was recorded
-		return
-	}
-	const text = "The provider has blocked the shorter request, so the last cut is taken back."
-	restored := session.Event{Type: session.Shortened, At: s.at, Cut: &base.cut, Text: text}
-	_, _ = s.log.Append(restored) // if it fails, so does the next event
-}
-
-// giveUp returns the outcome of a request that no cut has helped.
+// giveUp returns the outcome of a request that no cut has helped. The server has refused at least
+// one by then, so refused is not nil: see [cutter.last].
 func (s *step) giveUp(refused *response) (session.Message, error) {
 	if refused.err == nil {
 		return refused.failure()
