@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat f58551b82cd2a61c17f951a988b530b7d2af9e89 $(MODULES)
+	.ci/compat a9b112e54085a97f322dc34f7c810e65b898b224 $(MODULES)
