@@ -25,14 +25,17 @@ type Tool struct {
 	Run    func(ctx context.Context, args json.RawMessage) (string, error)
 }
 
-func wrap(own ...Tool) ([]*tool.Tool, error) {
+// A runFunc runs a tool as the dispatcher does, with its hooks and records.
+type runFunc func(ctx context.Context, t Tool, args json.RawMessage) (string, error)
+
+func wrap(run runFunc, own ...Tool) ([]*tool.Tool, error) {
 	var tools []*tool.Tool
 	for _, t := range own {
 		wrapped, err := tool.New(tool.Spec[json.RawMessage, string]{
 			Name:       t.Name,
 			Parameters: json.RawMessage(t.Schema),
 			Classify:   func(args json.RawMessage) (plan.Call, error) { return t.Claims(args), nil },
-			Run:        t.Run,
+			Run:        func(ctx context.Context, args json.RawMessage) (string, error) { return run(ctx, t, args) },
 		})
 		if err != nil {
 			return nil, err
@@ -40,6 +43,11 @@ func wrap(own ...Tool) ([]*tool.Tool, error) {
 		tools = append(tools, wrapped)
 	}
 	return tools, nil
+}
+
+// runPlain is for a dispatcher that adds nothing to its tools. The one in records_test.go does.
+func runPlain(ctx context.Context, t Tool, args json.RawMessage) (string, error) {
+	return t.Run(ctx, args)
 }
 
 var world = tooltest.World[*notes]{
@@ -52,14 +60,14 @@ var world = tooltest.World[*notes]{
 }
 
 func TestDeclarations(t *testing.T) {
-	tooltest.Check(t, world, func(n *notes) ([]*tool.Tool, error) { return wrap(n.tools(path.Clean)...) })
+	tooltest.Check(t, world, func(n *notes) ([]*tool.Tool, error) { return wrap(runPlain, n.tools(path.Clean)...) })
 }
 
 // Without path.Clean, a and ./a are one note with two keys.
 func TestAWrongDeclarationIsFound(t *testing.T) {
 	asWritten := func(name string) string { return name }
 	report := failing.Report(t, func(t testing.TB) {
-		tooltest.Check(t, world, func(n *notes) ([]*tool.Tool, error) { return wrap(n.tools(asWritten)...) })
+		tooltest.Check(t, world, func(n *notes) ([]*tool.Tool, error) { return wrap(runPlain, n.tools(asWritten)...) })
 	})
 	assert.Contains(t, report, "claims too little")
 }
@@ -72,6 +80,12 @@ type notes struct {
 
 type arguments struct{ Name, Text string }
 
+const (
+	nameSchema        = `{"type":"object","properties":{"name":{"type":"string"}},"required":["name"]}`
+	nameAndTextSchema = `{"type":"object","properties":{"name":{"type":"string"},"text":{"type":"string"}},
+		"required":["name","text"]}`
+)
+
 func parse(args json.RawMessage) (in arguments) {
 	_ = json.Unmarshal(args, &in) // the schema has checked them
 	return in
@@ -81,7 +95,7 @@ func parse(args json.RawMessage) (in arguments) {
 func (n *notes) tools(keyOf func(name string) string) []Tool {
 	return []Tool{{
 		Name:   "read",
-		Schema: `{"type":"object","properties":{"name":{"type":"string"}},"required":["name"]}`,
+		Schema: nameSchema,
 		Claims: func(args json.RawMessage) plan.Call { return plan.Reads(keyOf(parse(args).Name)) },
 		Run: func(_ context.Context, args json.RawMessage) (string, error) {
 			n.mu.Lock()
@@ -89,9 +103,8 @@ func (n *notes) tools(keyOf func(name string) string) []Tool {
 			return n.texts[path.Clean(parse(args).Name)], nil
 		},
 	}, {
-		Name: "append",
-		Schema: `{"type":"object","properties":{"name":{"type":"string"},"text":{"type":"string"}},
-			"required":["name","text"]}`,
+		Name:   "append",
+		Schema: nameAndTextSchema,
 		Claims: func(args json.RawMessage) plan.Call { return plan.Writes(keyOf(parse(args).Name)) },
 		Run: func(_ context.Context, args json.RawMessage) (string, error) {
 			in := parse(args)
