@@ -10,7 +10,7 @@ permissions:
 
 jobs:
   quick: # reports most mistakes long before the job ci ends
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
@@ -20,8 +20,8 @@ jobs:
       - run: make vet test
 
   ci:
-    runs-on: ubuntu-latest
-    timeout-minutes: 90 # with empty caches
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180 # with empty caches, which only a run that succeeds can fill
     container:
       # make ci installs Debian's packages as root, and makes network namespaces.
       image: golang:1.26-bookworm

@@ -9,7 +9,7 @@ permissions:
 
 jobs:
   archives:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
