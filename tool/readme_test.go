@@ -161,3 +161,39 @@ func TestRecipeForALogLeavesOutPendingCalls(t *testing.T) {
 	assert.Equal(t, 2, strings.Count(out.String(), "tool=ship duration=1s"))
 	assert.NotContains(t, out.String(), "ended call=3")
 }
+
+func TestRecipeForACancel(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		work := newTool(t, tool.Spec[Search, string]{
+			Name:     "work",
+			Classify: func(in Search) (plan.Call, error) { return plan.Writes(in.Text), nil },
+			Run: func(ctx context.Context, in Search) (string, error) {
+				<-ctx.Done()
+				switch in.Text {
+				case "obeys":
+					return "", ctx.Err()
+				case "fails":
+					return "", io.ErrClosedPipe
+				case "ignores":
+					time.Sleep(time.Minute)
+				}
+				return "done", nil
+			},
+		})
+		var calls []tool.Call
+		for _, text := range []string{"obeys", "fails", "succeeds", "ignores", "obeys"} {
+			calls = append(calls, tool.Call{Name: "work", Arguments: `{"status":"open","text":"` + text + `"}`})
+		}
+		ctx, cancel := context.WithCancelCause(t.Context())
+		time.AfterFunc(time.Second, func() { cancel(errBusy) })
+		results, err := tool.Run(ctx, newSet(t, work), calls, exec.GracePeriod(time.Second))
+		assert.ErrorIs(t, err, errBusy)
+		var got []tool.Code
+		for _, r := range results {
+			got = append(got, r.Code)
+		}
+		assert.Equal(t, []tool.Code{tool.Cancelled, "", tool.Cancelled, tool.Abandoned, tool.NotRun}, got)
+		assert.Regexp(t, `(?s)may have had an effect.*done`, results[2].Text())
+		time.Sleep(time.Minute)
+	})
+}

@@ -89,6 +89,7 @@ func (r *Root) At(dir string) (*Root, error) {
 }
 
 // Reads classifies a call that reads the files or directories at the paths. It is made for [tool.Spec].Classify.
+// The claim on a directory includes everything below it, here and in [Root.Writes].
 func (r *Root) Reads(paths ...string) (plan.Call, error) { return r.classify(plan.Read, paths) }
 
 // Writes classifies a call that writes the files or directories at the paths, or creates them. In the body of the call, open the
