@@ -90,8 +90,7 @@ async function post(path, fields) {
   const signal = keepalive ? undefined : requests.signal
   const request = {method: "POST", body: new URLSearchParams(fields), keepalive, signal}
   const reply = fetch(path + location.search, request)
-  // Waiting for the planned reconnect would hide the turn, and the user would send the message again.
-  if (source?.readyState === EventSource.CLOSED) connect()
+  skipPause() // or the turn would run unseen, and the user would send the message again
   const problem = await reply
     .then(response => response.status > 500 ? noReply : response.text()) // those come from a proxy
     .catch(() => noReply)
@@ -101,20 +100,23 @@ async function post(path, fields) {
   return isStored || !problem
 }
 
-const isRunning = () => byID("send").ariaDisabled === "true"
+/** @type {Set<string>} The IDs of the messages whose requests are open. */
+const sending = new Set()
 
 /** @type {{id: string, message: string} | undefined} It may have arrived, so it keeps its ID. */
 let unconfirmed
 
 byID("form").onsubmit = async event => {
   event.preventDefault()
-  if (isRunning()) return
+  if (byID("send").ariaDisabled === "true") return
   const message = input.value
   const fields = message === unconfirmed?.message ? unconfirmed : {id: randomID(), message}
   unconfirmed = undefined
   input.value = ""
   list.scrollIntoView(false)
+  sending.add(fields.id)
   const hasArrived = await post("ask", fields)
+  sending.delete(fields.id)
   if (hasArrived) return
   unconfirmed = fields
   input.value ||= message
@@ -122,7 +124,9 @@ byID("form").onsubmit = async event => {
 
 byID("stop").onclick = () => {
   if (byID("stop").ariaDisabled === "true") return
-  if (isRunning()) hangUp() // before that, a message that is on its way would seem to be lost
+  // Hanging up on a message that is not stored yet would put it back into the input.
+  const allHaveArrived = [...sending].every(id => arrived.has(id))
+  if (allHaveArrived) hangUp()
   post("stop", {})
 }
 
@@ -168,6 +172,13 @@ function reconnect() {
   byID("connection").textContent = "No connection. Trying again…"
   byID("working").hidden = true
   after(1 + Math.random() * (maxReconnectSeconds - 1), connect)
+}
+
+/** Connects at once if the page is waiting for its next attempt. */
+function skipPause() {
+  if (source?.readyState !== EventSource.CLOSED) return
+  byID("connection").textContent = "" // or the first update would clear a new error too
+  connect()
 }
 
 document.onvisibilitychange = connect

@@ -31,15 +31,15 @@ import (
 
 // A desk is the example chat behind a proxy, whose address outlasts a restart.
 type desk struct {
-	t                 *testing.T
-	program, data     string
-	url               string
-	env               []string
-	kill              func()
-	target            atomic.Pointer[url.URL]
-	asks, lostAnswers atomic.Int32
-	buffers           atomic.Bool
-	stops, messages   sync.Mutex // holding one keeps those requests on their way
+	t                        *testing.T
+	program, data            string
+	url                      string
+	env                      []string
+	kill                     func()
+	target                   atomic.Pointer[url.URL]
+	asks, lostAnswers        atomic.Int32
+	buffers                  atomic.Bool
+	stops, messages, watches sync.Mutex // holding one keeps those requests on their way
 }
 
 func newDesk(t *testing.T, program string, env ...string) *desk {
@@ -53,12 +53,15 @@ func newDesk(t *testing.T, program string, env ...string) *desk {
 		switch {
 		case r.URL.Path == "/watch" && d.buffers.Load():
 			<-r.Context().Done()
+		case r.URL.Path == "/watch":
+			pass(&d.watches)
+			proxy.ServeHTTP(w, r)
 		case r.URL.Path == "/ask" && d.lostAnswers.Add(-1) >= 0:
 			proxy.ServeHTTP(httptest.NewRecorder(), r)
 			d.asks.Add(1)
 			panic(http.ErrAbortHandler)
 		case r.URL.Path == "/ask":
-			d.awaitMessages()
+			pass(&d.messages)
 			proxy.ServeHTTP(w, r)
 			d.asks.Add(1)
 		case r.URL.Path == "/stop":
@@ -75,9 +78,18 @@ func newDesk(t *testing.T, program string, env ...string) *desk {
 	return d
 }
 
-func (d *desk) awaitMessages() {
-	d.messages.Lock()
-	defer d.messages.Unlock()
+// pass waits until nobody holds a lock.
+func pass(lock *sync.Mutex) {
+	lock.Lock()
+	defer lock.Unlock()
+}
+
+// hold keeps a lock until release is called, or the test ends.
+func (d *desk) hold(lock *sync.Mutex) (release func()) {
+	lock.Lock()
+	release = sync.OnceFunc(lock.Unlock)
+	d.t.Cleanup(release)
+	return release
 }
 
 func (d *desk) start() {
@@ -261,6 +273,8 @@ func TestChat(t *testing.T) {
 		for i := range 5 {
 			w = d.open(880)
 			w.leaveBy(`document.getElementById("new").click()`)
+			w.say(" ") // it is refused, and so never arrives
+			w.shows("cannot be sent")
 			w.say("hello")
 			w.shows("Working…")
 			if i < 4 {
@@ -276,12 +290,12 @@ func TestChat(t *testing.T) {
 	t.Run("a stop does not take back a message that is on its way", func(t *testing.T) {
 		d := newDesk(t, program)
 		w := d.open(880)
-		w.say("refund 1")
+		w.say("refund 1 " + longTask)
 		w.shows("Allow")
-		d.messages.Lock()
-		deliver := sync.OnceFunc(d.messages.Unlock)
-		defer deliver()
+		deliver := d.hold(&d.messages)
 		w.say("hello")
+		w.do(chromedp.Click(".yes"))
+		w.shows("Working…")
 		w.do(chromedp.Click("#stop"))
 		w.shows("You have stopped this.")
 		assert.Empty(t, eval[string](w, `message.value`))
@@ -308,14 +322,34 @@ func TestChat(t *testing.T) {
 		assert.Equal(t, 1, d.startedCalls())
 	})
 
+	t.Run("an error outlasts the reconnect that its request has caused", func(t *testing.T) {
+		d := newDesk(t, program)
+		w := d.open(880)
+		w.say("refund 1")
+		w.shows("Allow")
+		w.wait(`working.hidden`)
+		w.do(chromedp.Evaluate[chromedp.Void](`Math.random = () => 1000
+			window.fetch = async () => new Response("It is too late.")
+			void items.append(document.createElement("hr"))`)) // until the next update
+		d.kill()
+		w.shows("No connection")
+		d.start()
+		connect := d.hold(&d.watches)
+		w.do(chromedp.Evaluate[chromedp.Void](`const plan = setTimeout
+			window.setTimeout = (f, ms) => plan(f, 100 * ms) // on a busy machine, no update counts as late
+			document.querySelector(".yes").click()`))
+		w.shows("It is too late.")
+		connect()
+		w.wait(`!items.querySelector("hr")`)
+		assert.Equal(t, "It is too late.", w.text("#error"))
+	})
+
 	t.Run("a slow stop arrives although the user has begun a new chat", func(t *testing.T) {
 		d := newDesk(t, program, "OPENAI_MODEL=m", "OPENAI_BASE_URL="+agenttest.NewModel(t).URL)
 		w := d.open(880)
 		w.say("hello")
 		w.shows("Working…")
-		d.stops.Lock()
-		deliver := sync.OnceFunc(d.stops.Unlock)
-		defer deliver()
+		deliver := d.hold(&d.stops)
 		w.do(chromedp.Click("#stop"))
 		w.leaveBy(`document.getElementById("new").click()`)
 		deliver()
