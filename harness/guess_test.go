@@ -93,13 +93,14 @@ func TestAGuessDropsTheCallsThatTheServerRejects(t *testing.T) {
 func TestResultsAreNotBlamedWhereACutForRoomHelps(t *testing.T) {
 	for refusal, made := range map[error]string{
 		errUnexplained:     "fetch",
-		harness.ErrTooLong: strings.Repeat("fetch ", 42), // so many that no clip is enough
+		harness.ErrTooLong: strings.Repeat("fetch ", 60), // so many that no clip is enough
 	} {
 		c := newFilteredChat(t, "error")
 		c.window, c.refusal, c.config.ForgetTurns = 6000, refusal, false
 		c.result = tool.Text(strings.Repeat("x", 20_000))
+		blaming := c.rejecting(func(request string) bool { return strings.Contains(request, noResult) })
 		require.NoError(t, c.say("Look.", calls(strings.Fields(made)...)))
-		assert.NotContains(t, c.sent(), blockedRemark, refusal)
+		assert.Empty(t, *blaming, refusal)
 		assert.Contains(t, fmt.Sprint(c.notices()), "full")
 	}
 }
@@ -117,4 +118,27 @@ func TestAGuessDoesNotRepeatTheTrialForAKnownFilter(t *testing.T) {
 	rejected := c.rejecting(func(request string) bool { return strings.Contains(request, noResult) })
 	require.NoError(t, c.say("Look.", calls("fetch")))
 	assert.NotContains(t, (*rejected)[2:], (*rejected)[0])
+}
+
+func TestAGuessWithoutNewResultsRepeatsTheWholeRequestOnlyOnce(t *testing.T) {
+	c := newFilteredChat(t, "error")
+	rejected := c.rejecting(func(string) bool { return true })
+	require.Error(t, c.say("Hello."))
+	assert.NotContains(t, (*rejected)[2:], (*rejected)[0])
+}
+
+func TestACutForRoomNeedsNoRecovery(t *testing.T) {
+	c := newFilteredChat(t, "error")
+	c.window, c.refusal = 10_000, errUnexplained
+	c.answer = func(int, []session.Message) session.Message {
+		switch c.fetches {
+		case 10:
+			c.result = tool.Text(strings.Repeat("x", 50_000))
+		case 11:
+			return says("Done.")
+		}
+		return calls("fetch")
+	}
+	require.NoError(t, c.say("Look."))
+	assert.Len(t, c.notices(), 11)
 }

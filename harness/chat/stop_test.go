@@ -152,13 +152,16 @@ func TestConfigGetsALiveContextIfAStopOvertakesAnApproval(t *testing.T) {
 }
 
 func TestAConfigThatHangsAfterAnOvertakenApprovalIsCancelled(t *testing.T) {
-	for shutsDown, want := range map[bool]time.Duration{false: 11 * time.Minute, true: 130 * time.Second} {
+	for shutsDown, want := range map[bool]time.Duration{
+		false: time.Minute + 10*time.Minute,   // the action, and the timeout
+		true:  2*time.Minute + 10*time.Second, // the shutdown, and its last wait
+	} {
 		inBubble(t, func(t *testing.T, h *host) {
 			answering, began := h.answerLate(h.ask("refund:a")().Questions[0]), time.Now()
 			h.Config = func(ctx context.Context, _ string) (harness.Config, error) {
 				return h.config, sleep(ctx, time.Hour)
 			}
-			defer h.stop()()
+			stopping := h.stop()
 			if shutsDown {
 				ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 				defer cancel()
@@ -166,8 +169,23 @@ func TestAConfigThatHangsAfterAnOvertakenApprovalIsCancelled(t *testing.T) {
 			}
 			assert.Empty(t, answering().Questions)
 			assert.Equal(t, want, time.Since(began).Round(time.Second))
+			_ = stopping() // it may have given up, but Do has stored the stop
+			assert.Equal(t, "refund:a|refund notRun|stopped", h.shown())
 		})
 	}
+}
+
+func TestADroppedMessageDoesNotWaitForTheConfigOfTheStop(t *testing.T) {
+	inBubble(t, func(t *testing.T, h *host) {
+		h.ask("refund:a")()
+		h.Admit = func(ctx context.Context, _ string, _ chat.Message) error { return sleep(ctx, time.Minute) }
+		dropped, began := h.ask("hi"), time.Now()
+		h.Config = func(ctx context.Context, _ string) (harness.Config, error) { return h.config, sleep(ctx, time.Minute) }
+		stopping := h.stop()
+		assert.ErrorIs(t, dropped().err, harness.ErrStopped)
+		assert.Less(t, time.Since(began), time.Minute)
+		assert.NoError(t, stopping().err)
+	})
 }
 
 // A stalling context holds up whoever has just cancelled a child of it, as a busy machine can.
