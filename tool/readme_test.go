@@ -171,7 +171,7 @@ func TestRecipeForACancel(t *testing.T) {
 				<-ctx.Done()
 				switch in.Text {
 				case "obeys":
-					return "", ctx.Err()
+					return "", fmt.Errorf("killed: %w", ctx.Err())
 				case "fails":
 					return "", io.ErrClosedPipe
 				case "ignores":
@@ -193,7 +193,8 @@ func TestRecipeForACancel(t *testing.T) {
 			got = append(got, r.Code)
 		}
 		assert.Equal(t, []tool.Code{tool.Cancelled, "", tool.Cancelled, tool.Abandoned, tool.NotRun}, got)
-		assert.Regexp(t, `(?s)may have had an effect.*done`, results[2].Text())
+		assert.Regexp(t, `(?s)may have had an effect.*killed`, results[0].Text())
+		assert.Equal(t, io.ErrClosedPipe.Error(), results[1].Text())
 		time.Sleep(time.Minute)
 	})
 }

@@ -80,7 +80,7 @@ func TestFindsAWrongBaseOfRelativePaths(t *testing.T) {
 	withoutExamples.Examples = nil
 	for _, world := range []tooltest.World[*keys.Root]{project(), withoutExamples} {
 		report := failing.Report(t, func(t testing.TB) { adaptertest.Check(t, world, wrongBase) })
-		assert.Regexp(t, `if the tool takes them for one file, use ".*/sub" as the base of relative paths`, report)
+		assert.Regexp(t, `if the tool treats them as one file, use ".*/sub" as the base of relative paths`, report)
 	}
 }
 
