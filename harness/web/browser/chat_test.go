@@ -320,6 +320,10 @@ func TestChat(t *testing.T) {
 		w.do(chromedp.Click(".yes"))
 		w.shows("refund is done.")
 		assert.Equal(t, 1, d.startedCalls())
+
+		d.hold(&d.watches) // a page that is connected needs no new connection
+		w.say("hello")
+		w.shows("by their numbers.")
 	})
 
 	t.Run("an error outlasts the reconnect that its request has caused", func(t *testing.T) {
