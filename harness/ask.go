@@ -32,7 +32,7 @@ func (s *step) ask(r Request, base baseCut) (session.Message, error) {
 			case got.blocked():
 				search.takeBack()
 				return got.failure()
-			case got.succeeded():
+			case got.accepted():
 				if err := search.store(); err != nil {
 					return got.message, err
 				}

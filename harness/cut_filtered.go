@@ -40,7 +40,7 @@ func (c cutter) trials(hasNewTask, isFinal bool) (cuts []session.Cut) {
 
 // sparingCalls returns a cut to try before a guess that drops the newest calls, or false if there
 // is none. The model would make those calls again, although an unknown filter may object only to
-// their results. So this cut takes those results, and brings back all that other guesses have taken.
+// their results. So this cut takes those, and brings back all that other guesses have taken.
 func (c cutter) sparingCalls(guess session.Cut) (session.Cut, bool) {
 	step := c.suspects().resultsOf
 	dropsCalls := c.logged.Steps < step && step <= guess.Steps
@@ -103,13 +103,18 @@ func (c cutter) suspects() (found suspects) {
 				continue
 			}
 			number++
-			wasAccepted := !cutOffAtOnce(*s.Message) && !emptiedByFilter(*s.Message)
-			if wasAccepted {
+			if hasPassedFilters(*s.Message) {
 				found = suspectsIn(s, number)
 			}
 		}
 	}
 	return found
+}
+
+// hasPassedFilters reports whether an answer clears the texts before it of suspicion. A malformed
+// one does not, because a filter on the model's output has had nothing to judge.
+func hasPassedFilters(m session.Message) bool {
+	return !cutOffAtOnce(m) && !emptiedByFilter(m) && !isMalformed(m)
 }
 
 func (found *suspects) addTold(t *session.Turn, told []*session.UserMessage) {

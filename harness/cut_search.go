@@ -59,7 +59,8 @@ func (s *cutSearch) isGuessing() bool { return s.refused != nil && !s.refused.to
 
 func (s *cutSearch) isSparingCalls() bool { return s.deferred != nil }
 
-// advance moves on to the next cut, or returns false if there is none to try.
+// advance moves on to the next cut, or returns false if there is none. It also does so if that cut
+// needs a recovery and the turn has none left, because the cut after it would drop the calls.
 func (s *cutSearch) advance() (found bool) {
 	s.isStored = false
 	if s.isSparingCalls() {

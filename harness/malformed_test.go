@@ -95,3 +95,35 @@ func TestWhichMalformedAnswersAreRepeated(t *testing.T) {
 		stop(nil)
 	}
 }
+
+func TestAResultCanStillBeBlockedAfterMalformedAnswers(t *testing.T) {
+	withBlocks(t, "error unexplained", func(t *testing.T, c *filteredChat) {
+		c.result = tool.Text("borderline")
+		require.ErrorIs(t, c.say("Look.", fetchAndEmptyAnswers(5, malformedCall)...), harness.ErrCutOff)
+		c.word = "borderline"
+		require.NoError(t, c.resume())
+		c.hasRead("user: Look. assistant: fetch() tool: " + hasRun + noResult)
+	})
+}
+
+func TestCutsComeToAnEndAfterEmptyAnswers(t *testing.T) {
+	for length := 1; length < 100; length += 5 {
+		answer, refusals := says(strings.Repeat("x", length)), 0
+		model := func(_ context.Context, r harness.Request) (session.Message, error) {
+			if !strings.Contains(textOf(r.Messages), "Too much.") {
+				return answer, nil
+			}
+			refusals++
+			require.Less(t, refusals, 20, length)
+			return session.Message{}, harness.ErrTooLong
+		}
+		agent, _, _ := newAgent(t, harness.Config{Model: model})
+		for _, want := range []error{nil, harness.ErrCutOff, harness.ErrCutOff} {
+			_, err := agent.Ask(t.Context(), "Go.")
+			require.ErrorIs(t, err, want)
+			answer = session.Message{CutOff: true, StopReason: malformedCall}
+		}
+		_, err := agent.Ask(t.Context(), "Too much.")
+		assert.ErrorIs(t, err, harness.ErrTooLong)
+	}
+}

@@ -16,7 +16,8 @@ type response struct {
 	streamed bool // the user has seen some of its text
 }
 
-func (r response) succeeded() bool { return r.err == nil && !cutOffAtOnce(r.message) }
+// accepted reports whether the server has taken the request, even if the answer is malformed.
+func (r response) accepted() bool { return r.err == nil && !cutOffAtOnce(r.message) }
 
 // blocked reports whether a filter is the cause, so that a shorter history would not help. If a
 // host has joined the errors of two models, a shorter history may still help the second one.
