@@ -40,7 +40,7 @@ func (c cutter) trials(hasNewTask, isFinal bool) (cuts []session.Cut) {
 
 // sparingCalls returns a cut to try before a guess that drops the newest calls, or false if there
 // is none. The model would make those calls again, although an unknown filter may object only to
-// their results. So this cut takes those, and brings back all that other guesses have taken.
+// their results. So this cut leaves out only the results, and undoes the earlier guesses.
 func (c cutter) sparingCalls(guess session.Cut) (session.Cut, bool) {
 	step := c.suspects().resultsOf
 	dropsCalls := c.logged.Steps < step && step <= guess.Steps
