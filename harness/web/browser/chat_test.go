@@ -127,7 +127,7 @@ func (d *desk) startedCalls() int {
 }
 
 func (w tab) say(text string) {
-	w.wait(`document.activeElement !== document.body`) // or Chromium reports that it has skipped the autofocus
+	w.wait(`document.activeElement !== document.body`) // a new page takes the focus by itself
 	w.wait(`send.ariaDisabled !== "true"`)
 	w.do(chromedp.Focus("#message"), chromedp.KeyEvent(text+kb.Enter))
 }

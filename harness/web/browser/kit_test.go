@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -64,8 +65,7 @@ func open(t *testing.T, url string, width int64, scheme string) tab {
 	go func() {
 		defer close(read)
 		for m, err := range messages {
-			// Tests end the connection, and send a message that is refused.
-			if err == nil && !strings.Contains(m.Text, "net::ERR") && !strings.Contains(m.Text, "status of 409") {
+			if err == nil && !isExpected(m.Text) {
 				t.Errorf("the browser says: %v", m)
 			}
 		}
@@ -79,6 +79,19 @@ func open(t *testing.T, url string, width int64, scheme string) tab {
 	require.NoError(t, err)
 	w.do(chromedp.EmulateViewport(width, 900, chromedp.EmulateScale(scale)), chromedp.Navigate(url))
 	return w
+}
+
+// isExpected reports whether a page that works can cause this message in the console.
+func isExpected(message string) bool {
+	expected := []string{
+		"net::ERR",      // tests end the connection
+		"status of 409", // and send a message that is refused
+
+		// Autofocus waits for the first frame. If the chat's first update arrives before that, the
+		// page selects its suggestion, which already gives the input the focus.
+		"Autofocus processing was blocked because a document already has a focused element",
+	}
+	return slices.ContainsFunc(expected, func(s string) bool { return strings.Contains(message, s) })
 }
 
 func (w tab) do(actions ...chromedp.Action[chromedp.Void]) {
