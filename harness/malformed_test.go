@@ -96,6 +96,20 @@ func TestWhichMalformedAnswersAreRepeated(t *testing.T) {
 	}
 }
 
+func TestAnErrorThatMentionsMalformedDataIsNotRepeated(t *testing.T) {
+	for _, reason := range []string{"malformed chunked encoding", "the stream is malformed"} {
+		requests := 0
+		model := func(context.Context, harness.Request) (session.Message, error) {
+			requests++
+			return session.Message{CutOff: true, StopReason: reason}, nil
+		}
+		agent, _, _ := newAgent(t, harness.Config{Model: model})
+		_, err := agent.Ask(t.Context(), "Go.")
+		assert.ErrorIs(t, err, harness.ErrCutOff, reason)
+		assert.Equal(t, 1, requests, reason)
+	}
+}
+
 func TestAResultCanStillBeBlockedAfterMalformedAnswers(t *testing.T) {
 	withBlocks(t, "error unexplained", func(t *testing.T, c *filteredChat) {
 		c.result = tool.Text("borderline")

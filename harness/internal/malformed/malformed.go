@@ -8,8 +8,9 @@ import (
 )
 
 // Reasons such as OTHER are missing on purpose. The conversation can cause those, and then only a
-// cut helps.
-var reasons = regexp.MustCompile(`(?i)malformed|unexpected_tool_call`)
+// cut helps. "Malformed" must be part of a longer name, because the reason of a broken stream can
+// be the text of an error, such as "malformed chunked encoding".
+var reasons = regexp.MustCompile(`(?i)malformed\w|unexpected_tool_call`)
 
 // IsReason reports whether a stop reason blames the model's output, as Gemini's
 // "function_call_filter: MALFORMED_FUNCTION_CALL" does.
