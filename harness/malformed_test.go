@@ -65,6 +65,16 @@ func TestMalformedAnswersEndNoRecovery(t *testing.T) {
 	assert.Len(t, c.notices(), 2)
 }
 
+// If the cut were made anew after the empty answer, it would drop the result as an old one.
+func TestAClippedResultOutlastsATurnOfMalformedAnswers(t *testing.T) {
+	c := newFilteredChat(t, "error")
+	c.result, c.window = tool.Text("RECEIPT "+strings.Repeat("x", 50_000)), 10_000
+	require.ErrorIs(t, c.say("Look.", fetchAndEmptyAnswers(5, malformedCall)...), harness.ErrCutOff)
+	require.NoError(t, c.resume())
+	assert.Contains(t, c.sent(), "RECEIPT")
+	assert.Len(t, c.notices(), 1)
+}
+
 func TestWhichMalformedAnswersAreRepeated(t *testing.T) {
 	for besides, want := range map[string]int{"reasoning": 5, "stream": 1, "text": 1, "call": 1, "error": 1, "stop": 1} {
 		ctx, stop := context.WithCancelCause(t.Context())
