@@ -3,7 +3,7 @@ module github.com/keywave-go/keywave/bench/peers
 go 1.26.1
 
 require (
-	github.com/keywave-go/keywave v0.0.0-20270102071752-11df5c7d4188
+	github.com/keywave-go/keywave v0.0.0-20270102104902-7f229ebc4143
 	github.com/sourcegraph/conc v0.3.0
 	github.com/stretchr/testify v1.10.0
 	golang.org/x/sync v0.24.0

@@ -5,7 +5,7 @@ go 1.26.1
 require (
 	github.com/alecthomas/kong v1.12.1
 	github.com/jackc/pgx/v5 v5.14.1
-	github.com/keywave-go/keywave v0.0.0-20270102071752-11df5c7d4188
+	github.com/keywave-go/keywave v0.0.0-20270102104902-7f229ebc4143
 	github.com/stretchr/testify v1.11.1
 	golang.org/x/sys v0.49.0
 )

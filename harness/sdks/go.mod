@@ -5,7 +5,7 @@ go 1.26.1
 require (
 	github.com/anthropics/anthropic-sdk-go v1.84.0
 	github.com/anthropics/anthropic-sdk-go/v2 v2.27.0
-	github.com/keywave-go/keywave v0.0.0-20270102071752-11df5c7d4188
+	github.com/keywave-go/keywave v0.0.0-20270102104902-7f229ebc4143
 	github.com/openai/openai-go/v3 v3.111.0
 	github.com/stretchr/testify v1.11.1
 	golang.org/x/sync v0.24.0

@@ -4,8 +4,8 @@ go 1.26.1
 
 require (
 	github.com/jackc/pgx/v5 v5.14.1
-	github.com/keywave-go/keywave v0.0.0-20270102071752-11df5c7d4188
-	github.com/keywave-go/keywave/harness/postgres v0.0.0-20270102071752-11df5c7d4188
+	github.com/keywave-go/keywave v0.0.0-20270102104902-7f229ebc4143
+	github.com/keywave-go/keywave/harness/postgres v0.0.0-20270102104902-7f229ebc4143
 	github.com/stretchr/testify v1.11.1
 	modernc.org/sqlite v1.61.1
 )

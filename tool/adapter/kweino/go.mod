@@ -4,7 +4,7 @@ go 1.26.1
 
 require (
 	github.com/cloudwego/eino v0.9.22
-	github.com/keywave-go/keywave v0.0.0-20270102071752-11df5c7d4188
+	github.com/keywave-go/keywave v0.0.0-20270102104902-7f229ebc4143
 	github.com/stretchr/testify v1.10.0
 )
 

@@ -4,7 +4,7 @@ go 1.26.6
 
 require (
 	charm.land/fantasy v0.41.2
-	github.com/keywave-go/keywave v0.0.0-20270102071752-11df5c7d4188
+	github.com/keywave-go/keywave v0.0.0-20270102104902-7f229ebc4143
 	github.com/stretchr/testify v1.12.0
 )
 
