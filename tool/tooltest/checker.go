@@ -29,7 +29,12 @@ type checker[W any] struct {
 	succeeded  map[string][]message // by tool
 	firstError map[string]string    // by tool
 
-	sequences [][]tool.Call // examples of which the last one succeeds only after the others
+	// A sequence is a list of examples of which the last one succeeds only after the others. It is
+	// hidden if that example's probe has succeeded anyway, because an earlier probe had an effect
+	// that the digest does not show, as when a read permits an edit.
+	sequences       [][]tool.Call
+	hiddenSequences [][]tool.Call
+
 	suspects  [][]tool.Call // messages in which a call has outgrown its first classification
 	unclaimed []tool.Call   // the first message in which exec.CheckClaims has failed
 

@@ -149,21 +149,30 @@ func (c *checker[W]) examples(t rapid.TB) []tool.Call {
 func (c *checker[W]) findSequences(t rapid.TB, examples []tool.Call, inOneWorld []result) {
 	t.Helper()
 	for i, r := range inOneWorld {
-		if !c.probes[i].result.failed {
+		p := c.probes[i]
+		worksAlone := !p.result.failed
+		if worksAlone && p.inUsedWorld {
+			worksAlone = c.succeedsAfter(t, nil, p.call)
+		}
+		if worksAlone {
 			continue
 		}
-		if r.failed { // This is no error, because recordings contain calls that have failed.
+		switch {
+		case r.failed: // This is no error, because recordings contain calls that have failed.
 			t.Logf("tooltest: the example %s %s fails: %s",
 				examples[i].Name, examples[i].Arguments, r.content)
-			continue
+		case p.result.failed:
+			c.sequences = append(c.sequences, examples[:i+1])
+			c.noteResult(examples[i], c.world.Words, r)
+		default:
+			c.hiddenSequences = append(c.hiddenSequences, examples[:i+1])
 		}
-		c.sequences = append(c.sequences, examples[:i+1])
-		c.noteResult(examples[i], c.world.Words, r)
 	}
 }
 
 func (c *checker[W]) needsEarlierCall(tested *tool.Tool) bool {
-	return slices.ContainsFunc(c.sequences, func(calls []tool.Call) bool {
+	sequences := slices.Concat(c.sequences, c.hiddenSequences)
+	return slices.ContainsFunc(sequences, func(calls []tool.Call) bool {
 		return calls[len(calls)-1].Name == tested.Name
 	})
 }

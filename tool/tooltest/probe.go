@@ -26,6 +26,9 @@ type probe struct {
 
 	// repeats counts the earlier probes of the same kind.
 	repeats int
+
+	// inUsedWorld says that other probes have run in its world, which only looks fresh.
+	inUsedWorld bool
 }
 
 func (p *probe) writes() bool { return len(p.changes) > 0 }
@@ -108,6 +111,7 @@ func (pr *prober[W]) next(call tool.Call) *probe {
 		pr.before = w.classify(pr.watched...)
 	}
 	p := &probe{call: call, class: w.classify(call)[0], state: pr.freshState}
+	p.inUsedWorld = len(pr.ran) > 0
 	raw := w.runRaw(call)
 	p.result, p.answer = w.normalize.result(raw), raw.Text()
 	pr.ran = append(pr.ran, call)

@@ -26,6 +26,10 @@ func (c *checker[W]) setups(t rapid.TB) []setup {
 	sequences := slices.Clone(c.sequences)
 	slices.SortStableFunc(sequences, func(a, b []tool.Call) int { return worksAlone(a) - worksAlone(b) })
 
+	// Hidden sequences come last. Their setups often leave the data as it is in a fresh world, so
+	// they must not use up the limit, or stand in for a longer setup that reaches new data.
+	sequences = append(sequences, c.hiddenSequences...)
+
 	var setups []setup
 	for _, sequence := range sequences {
 		earlier, example := sequence[:len(sequence)-1], sequence[len(sequence)-1]
