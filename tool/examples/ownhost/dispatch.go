@@ -30,7 +30,7 @@ func (c *Conversation) dispatch(ctx context.Context, calls []Call) ([]Result, er
 		return tool.Claims(call.Args)
 	}
 	approve := func(ctx context.Context, call *pendingCall) error {
-		preview, err := c.check(call.Call) // the policy: it asks nobody
+		preview, err := c.check(call.Call) // it has no effect, so run can repeat it
 		call.preview = preview
 		if err != nil || !c.tools[call.Name].NeedsApproval {
 			return err
