@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat a9b112e54085a97f322dc34f7c810e65b898b224 $(MODULES)
+	.ci/compat 2b2632bb045f1592432a11ec09dda43a5a429fdd $(MODULES)
