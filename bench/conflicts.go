@@ -49,6 +49,10 @@ func (r *Report) conflictSummary() []string {
 		return nil
 	}
 	scope := count(r.untimed.Messages, "saved message") + " with several calls"
+	if !r.untimedHasPair {
+		return []string{"Conflicts were not checked in the " + scope + ". To compare two calls, keywave must " +
+			"know what both use: pass --rules FILE with a rule for each tool that says what it reads or writes."}
+	}
 	notCounted := ""
 	if r.untimedLacksRules {
 		notCounted = " Calls for which no rule names any keys are not counted, and may conflict too."

@@ -69,6 +69,7 @@ type Report struct {
 	Unread []string `json:"unread,omitempty"`
 
 	untimedLacksRules bool // a provider's message has a call that no rule fits
+	untimedHasPair    bool // a provider's message has two calls whose claims can be compared
 
 	claimsDisagree bool // one of the Overlaps is in a log of keywave
 	reversed       int  // how many messages of the Overlaps are there for a reversed order

@@ -20,10 +20,15 @@ func (r *Report) addUntimed(calls []Call, limit int) {
 		return
 	}
 	calls = slices.Clone(calls)
+	withClaims := 0
 	for i := range calls {
 		calls[i].takes = time.Second
 		r.untimedLacksRules = r.untimedLacksRules || calls[i].unfit != nil || calls[i].class.Exclusive()
+		if !calls[i].class.Exclusive() {
+			withClaims++
+		}
 	}
+	r.untimedHasPair = r.untimedHasPair || withClaims >= 2
 	took := func(a plan.Admission) time.Duration { return lastEnd(simulate(a, calls, limit)) }
 	w.Messages++
 	w.Serial += took(plan.NewSerial())

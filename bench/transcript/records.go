@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"io"
 	"os"
 
@@ -14,35 +13,6 @@ import (
 
 // maxRecord is the size of the largest line or document that is read.
 const maxRecord = 256 << 20
-
-// damage is what had to be skipped in a file.
-type damage struct{ notJSON, tooLarge places }
-
-func (d damage) found() bool { return d.notJSON.count+d.tooLarge.count > 0 }
-
-// places counts the places in a file that have the same fault.
-type places struct{ count, firstLine int }
-
-func (p *places) add(line int) {
-	p.count++
-	p.firstLine = cmp.Or(p.firstLine, line)
-}
-
-func (l *Log) skipped(d damage) {
-	l.skippedPlaces(d.tooLarge, fmt.Sprintf("begins a record that is too large: the limit is %d MiB", maxRecord>>20))
-	l.skippedPlaces(d.notJSON, "is damaged or not JSON")
-}
-
-func (l *Log) skippedPlaces(p places, fault string) {
-	if p.count == 0 {
-		return
-	}
-	problem := fmt.Sprintf("line %d %s", p.firstLine, fault)
-	if p.count > 1 {
-		problem += fmt.Sprintf(" (the first of %d such places)", p.count)
-	}
-	l.Unread, l.Problems = l.Unread+p.count, append(l.Problems, problem)
-}
 
 // A buffer collects a record, and drops it when it exceeds maxRecord. It keeps blocks, because one
 // growing slice would take several times that much memory before the limit is reached.
@@ -82,6 +52,7 @@ type splitter struct {
 	held       buffer // lines that are no value by themselves, and may be one together
 	from       int    // the first of them; 0 if there are none
 	inDocument bool   // the last of them ends where a value must follow
+	layout     layout // of the held lines
 }
 
 // records calls each for the records in a file, of which a document can be an array. It returns what it had to skip.
@@ -101,7 +72,7 @@ func records(file string, each func(line int, record []byte)) (damage, error) {
 		}
 		s.add(n, line)
 	}
-	s.flush()
+	s.flush(endOfFile)
 	return s.damage, nil
 }
 
@@ -121,22 +92,24 @@ func isRecord(line []byte) bool { return bytes.HasPrefix(line, []byte("{")) && j
 func (s *splitter) add(n int, raw buffer) {
 	if raw.tooLarge {
 		if !s.inDocument {
-			s.flush()
+			s.flush(n)
 		}
 		s.from = cmp.Or(s.from, n)
 		s.held = raw // flush counts it, together with the rest of its document
 		return
 	}
+	untrimmed := raw.bytes()
 	// A crash leaves zeros, and joined files have a byte order mark in the middle.
-	line := bytes.Trim(raw.bytes(), "\x00\x1a\uFEFF \t\r\n")
+	line := bytes.Trim(untrimmed, "\x00\x1a\uFEFF \t\r\n")
 	if !s.inDocument && isRecord(line) {
-		s.flush()
+		s.flush(n)
 		s.each(n, line)
 		return
 	}
 	if len(line) > 0 {
 		s.from = cmp.Or(s.from, n)
 		s.inDocument = bytes.ContainsAny(line[len(line)-1:], ",[:")
+		s.layout.add(line, indentOf(untrimmed))
 	}
 	if s.from > 0 {
 		s.held.write(line)
@@ -154,14 +127,16 @@ func elements(value []byte) []json.RawMessage {
 }
 
 // flush reads the held lines as documents. Where that fails, it goes on in the next line.
-func (s *splitter) flush() {
+// The line with the number next follows the held ones.
+func (s *splitter) flush(next int) {
 	const maxFailures = 100 // each can take as long as reading all the lines
 	if s.held.tooLarge {
-		s.tooLarge.add(s.from)
+		s.tooLarge.add(describeTooLarge(s.from))
 	}
 	rest, n := s.held.bytes(), s.from
-	s.held, s.from, s.inDocument = buffer{}, 0, false
-	failures, firstFailure := 0, 0
+	spansLines := s.layout.spansLines
+	s.held, s.from, s.inDocument, s.layout = buffer{}, 0, false, layout{}
+	failures, firstFailure := 0, ""
 	for len(rest) > 0 {
 		line, _, _ := bytes.Cut(rest, []byte("\n"))
 		size := min(len(line)+1, len(rest))
@@ -180,8 +155,11 @@ func (s *splitter) flush() {
 				failures++
 			}
 		}
-		if failures > 0 {
-			firstFailure = cmp.Or(firstFailure, n)
+		if failures > 0 && firstFailure == "" {
+			firstFailure = describeLine(n)
+			if spansLines {
+				firstFailure = describeDocument(rest, n, next)
+			}
 		}
 		rest, n = rest[size:], n+bytes.Count(rest[:size], []byte("\n"))
 	}

@@ -166,3 +166,33 @@ func TestReplaySaysWhyAHostsRecordsGetNoTable(t *testing.T) {
 		assert.Contains(t, out, "save only the messages in them")
 	}
 }
+
+func TestReplaySaysWhenItCouldCompareNoCalls(t *testing.T) {
+	const notChecked = "Conflicts were not checked in the . saved.* --rules FILE"
+	file := filepath.Join(t.TempDir(), "a.json")
+	require.NoError(t, os.WriteFile(file, []byte(converted("move 7, ship 7")), 0o600))
+	out, err := keywave(t, "replay", file)
+	require.NoError(t, err)
+	assert.Regexp(t, notChecked, out)
+	assert.NotContains(t, out, "no conflicting calls")
+
+	misfit := strings.ReplaceAll(converted("move 7, ship 7"), `{"id":"7"}`, `"{"`)
+	for _, tt := range []struct{ saved, want string }{
+		{converted("unknown 7, ship 7", "report 7, get 7", "get 7"), notChecked},
+		{misfit, notChecked},
+		{converted("get 7, ship 8", "unknown 7, ship 7"), "no conflicting calls .* may conflict too"},
+		{converted("move 7, ship 7"), "show conflicting calls in 1 of 1"},
+	} {
+		out, err := replayFiles(t, map[string]string{"a.jsonl": tt.saved})
+		require.NoError(t, err)
+		assert.Regexp(t, tt.want, out)
+	}
+}
+
+func TestReplaySaysWhereIndentedJSONIsDamaged(t *testing.T) {
+	const start = "{\n  \"role\": \"assistant\",\n  \"content\": null\n"
+	_, err := replayFiles(t, map[string]string{"a.json": start + "  \"tool_calls\": []\n}\n"})
+	assert.ErrorContains(t, err, "a.json: the JSON is damaged at or before line 4;")
+	_, err = replayFiles(t, map[string]string{"a.json": start})
+	assert.ErrorContains(t, err, "a.json: the file ends too early")
+}

@@ -1,0 +1,104 @@
+package transcript
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+)
+
+// damage is what had to be skipped in a file.
+type damage struct{ notJSON, tooLarge places }
+
+func (d damage) found() bool { return d.notJSON.count+d.tooLarge.count > 0 }
+
+// places counts the places in a file that have the same fault, and describes the first one.
+type places struct {
+	count int
+	first string
+}
+
+func (p *places) add(description string) {
+	p.count++
+	p.first = cmp.Or(p.first, description)
+}
+
+func (l *Log) skipped(d damage) {
+	l.skippedPlaces(d.tooLarge)
+	l.skippedPlaces(d.notJSON)
+}
+
+func (l *Log) skippedPlaces(p places) {
+	if p.count == 0 {
+		return
+	}
+	problem := p.first
+	if p.count > 1 {
+		problem += fmt.Sprintf(" (the first of %d such places)", p.count)
+	}
+	l.Unread, l.Problems = l.Unread+p.count, append(l.Problems, problem)
+}
+
+func describeTooLarge(line int) string {
+	return fmt.Sprintf("line %d begins a record that is too large: the limit is %d MiB", line, maxRecord>>20)
+}
+
+func describeLine(line int) string { return fmt.Sprintf("line %d is damaged or not JSON", line) }
+
+// endOfFile stands for the number of the next line if there is none.
+const endOfFile = 0
+
+// describeDocument says where the JSON at the start of a text is damaged. The text begins in the
+// line first, and ends before the line next.
+func describeDocument(text []byte, first, next int) string {
+	// A parser notices a missing comma or bracket only at what follows it.
+	const damagedAt = "the JSON is damaged at or before line %d"
+
+	text = bytes.TrimSpace(text) // or a string that is cut off would seem to contain a line feed
+	if text[0] != '{' && text[0] != '[' {
+		return describeLine(first)
+	}
+	err := json.NewDecoder(bytes.NewReader(text)).Decode(new(json.RawMessage))
+	syntax, isSyntax := errors.AsType[*json.SyntaxError](err)
+	switch {
+	case isSyntax:
+		accepted := text[:syntax.Offset-1]
+		lineFeeds := bytes.Count(accepted, []byte("\n"))
+		if lineFeeds == 0 {
+			return describeLine(first)
+		}
+		return fmt.Sprintf(damagedAt, first+lineFeeds)
+	case next == endOfFile:
+		return "the file ends too early, or its JSON lacks a closing bracket"
+	}
+	return fmt.Sprintf(damagedAt, next)
+}
+
+// A layout tells documents of many lines from records of one line each, by the first two lines.
+// A parser cannot do that: after a record that is cut off, it would blame the next one.
+type layout struct {
+	spansLines bool
+
+	lines   int
+	indent  int  // of the first line
+	bracket byte // the first line, if that is only an opening bracket
+}
+
+// add takes a line that is trimmed and not empty.
+func (l *layout) add(line []byte, indent int) {
+	l.lines++
+	switch l.lines {
+	case 1:
+		l.indent = indent
+		if string(line) == "{" || string(line) == "[" {
+			l.bracket = line[0]
+		}
+	case 2:
+		// Another record would begin with the same bracket.
+		isInBracket := l.bracket != 0 && line[0] != l.bracket
+		l.spansLines = indent > l.indent || isInBracket
+	}
+}
+
+func indentOf(line []byte) int { return len(line) - len(bytes.TrimLeft(line, " \t")) }
