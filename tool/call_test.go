@@ -221,6 +221,24 @@ func TestParseCallsErrors(t *testing.T) {
 	}
 }
 
+func TestParseCallsNamesAnUnknownTypeAndTheExpectedOne(t *testing.T) {
+	const ofLangChain = `{"name": "ship", "args": {"order": "7"}, "type": "tool_call"}`
+	parse := func(member, call string) ([]tool.Call, error) {
+		return tool.ParseCalls([]byte(`{"type": "ai", "` + member + `": [` + call + `]}`))
+	}
+	_, err := parse("tool_calls", ofLangChain)
+	assert.EqualError(t, err, `parse calls: call 1: it has the type "tool_call": `+
+		`want {"type": "function", "function": {"name": ..., "arguments": ...}}`)
+	_, err = parse("content", ofLangChain)
+	assert.ErrorContains(t, err, `this is a "tool_call", not a "function"`)
+	_, err = parse("tool_calls", `{"type": 7}`)
+	assert.EqualError(t, err, `parse calls: call 1: its type must be "function": want a valid string, got 7`)
+
+	calls, err := parse("tool_calls", `{"type": "function", "function": {"name": "ship", "arguments": {"order": "7"}}}`)
+	require.NoError(t, err)
+	assert.Equal(t, []tool.Call{{Name: "ship", Arguments: `{"order": "7"}`}}, calls)
+}
+
 func TestParseCallsNamesWhatIsMissing(t *testing.T) {
 	_, err := tool.ParseCalls([]byte(`{"role":"assistant","tool_calls":[{"name":"a","arguments":{}}]}`))
 	assert.ErrorContains(t, err, `call 1: its member "function"`)

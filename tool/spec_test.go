@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"math/big"
 	"net/netip"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -58,6 +59,28 @@ func TestNewRefuses(t *testing.T) {
 		require.ErrorIs(t, err, tool.ErrSpec, says)
 		assert.ErrorContains(t, err, says)
 	}
+}
+
+func TestNewNamesWhatParametersHaveInPlaceOfTheTypeObject(t *testing.T) {
+	newWith := func(schema string) error {
+		return errorOf(tool.New(tool.Spec[file, string]{Name: "t", Run: read, Parameters: json.RawMessage(schema)}))
+	}
+	const ofGoogle = `{"properties": {"path": {"type": "STRING"}}, "type": "OBJECT"}`
+	for schema, says := range map[string]string{
+		ofGoogle:                       `not "OBJECT": write every type in it in lower case`,
+		`{"type": "array"}`:            `not "array"`,
+		`{"type": ["object", "null"]}`: `not ["object","null"]`,
+		`{}`:                           `but it has no type: add "type": "object"`,
+		`"{}"`:                         `but it is not a JSON object: "{}"`,
+		`null`:                         `but it is not a JSON object: null`,
+	} {
+		err := newWith(schema)
+		require.ErrorIs(t, err, tool.ErrSpec)
+		_, advice, _ := strings.Cut(err.Error(), `the schema must be of type "object", `)
+		assert.Equal(t, says, advice, err)
+	}
+	assert.NoError(t, newWith(strings.ToLower(ofGoogle)))
+	assert.NoError(t, newWith(`{"type": "object"}`))
 }
 
 func TestNewRefusesWhatAnExternalToolWouldIgnore(t *testing.T) {

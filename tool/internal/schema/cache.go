@@ -2,6 +2,7 @@ package schema
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -51,6 +52,9 @@ func inferInput(in reflect.Type, given json.RawMessage) (*input, error) {
 		return nil, err
 	}
 	compiled, err := compileSchema(accepted)
+	if errors.Is(err, errNotObject) { // the user has written a Go type, not this schema
+		return nil, fmt.Errorf("%w: use a struct or a map", errNotObject)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/santhosh-tekuri/jsonschema/v6"
@@ -116,8 +117,9 @@ func compileSchema(raw json.RawMessage) (*Compiled, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s, ok := doc.(map[string]any); !ok || s["type"] != "object" {
-		return nil, errors.New(`the schema must be of type "object": use a struct or a map`)
+	keywords, _ := doc.(map[string]any)
+	if keywords["type"] != "object" {
+		return nil, notObjectError(raw)
 	}
 	c := jsonschema.NewCompiler()
 	c.UseLoader(noLoader{})
@@ -133,6 +135,24 @@ func compileSchema(raw json.RawMessage) (*Compiled, error) {
 		compiled.nullable = nullableSchema{doc}
 	}
 	return compiled, nil
+}
+
+var errNotObject = errors.New(`the schema must be of type "object"`)
+
+// notObjectError says what a schema has in place of the type "object".
+func notObjectError(raw json.RawMessage) error {
+	var keywords map[string]json.RawMessage
+	err := json.Unmarshal(raw, &keywords)
+	found := string(keywords["type"])
+	switch {
+	case err != nil || keywords == nil:
+		return fmt.Errorf("%w, but it is not a JSON object: %s", errNotObject, clip.Shorten(string(raw), 100))
+	case found == "":
+		return fmt.Errorf(`%w, but it has no type: add "type": "object"`, errNotObject)
+	case strings.EqualFold(found, `"object"`): // Google's SDK writes all types in capitals
+		return fmt.Errorf("%w, not %s: write every type in it in lower case", errNotObject, found)
+	}
+	return fmt.Errorf("%w, not %s", errNotObject, clip.Shorten(found, 100))
 }
 
 // noLoader prevents that a schema reads files or URLs through its references.
