@@ -99,6 +99,7 @@ func In(d Domain) Option {
 
 // Shared limits how many bodies run at the same time in all runs and lanes that are given the
 // semaphore, including their nested calls. Each running body holds one permit of the semaphore.
+// With a semaphore of size 0, calls wait until their context ends. For no limit, omit the option.
 //
 // A call with [plan.Call.MakesCalls] takes no permit. Any other body that starts nested calls gives
 // its permit back, so that those calls can use it. An abandoned body gives its permit back too.
@@ -116,6 +117,9 @@ func Shared(permits *semaphore.Weighted) Option {
 // lanes and gates that are given the semaphore, including their nested calls:
 //
 //	searches := exec.Group(semaphore.NewWeighted(3), "web_search", "news_search")
+//
+// The names are not checked, so a tool whose name is misspelt here gets no limit. With a semaphore
+// of size 0, the group's calls wait until their context ends. For no limit, omit the option.
 //
 // Group has no effect on the calls of [Run] and [Each], because they have no tool names. Use
 // [Shared] to limit those. The calls of package tool have names, and a [Job] of your own needs a

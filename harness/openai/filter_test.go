@@ -2,10 +2,12 @@ package openai
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -89,5 +91,35 @@ func TestABlockCostsOtherSessionsNoReasoning(t *testing.T) {
 		}
 		assert.NoError(t, err)
 		assert.Contains(t, string(last), "harmless")
+	}
+}
+
+func TestASessionOutlivesAnUnknownFilterIfTheHostMarksIt(t *testing.T) {
+	serve := func(w http.ResponseWriter, r *http.Request) {
+		request, _ := io.ReadAll(r.Body)
+		if bytes.Contains(request, []byte("TABOO")) {
+			http.Error(w, `{"error":{"message":"Stopped by house rule 7."}}`, http.StatusForbidden)
+			return
+		}
+		events(`{"choices":[{"delta":{"content":"Yes."},"finish_reason":"stop"}]}`, "[DONE]")(w, r)
+	}
+	for _, marks := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			model, err := New(Config{Model: "m", BaseURL: "http://mock", Client: &http.Client{Transport: transport(serve)}})
+			require.NoError(t, err)
+			wrapped := func(ctx context.Context, r harness.Request) (session.Message, error) {
+				message, err := model(ctx, r)
+				if marks && err != nil && strings.Contains(err.Error(), "house rule") {
+					err = fmt.Errorf("%w: %w", harness.ErrFiltered, err)
+				}
+				return message, err
+			}
+			agent, err := harness.New(t.Context(), session.OpenMemory(), harness.Config{Model: wrapped})
+			require.NoError(t, err)
+			_, err = agent.Ask(t.Context(), "TABOO")
+			require.Error(t, err)
+			_, err = agent.Ask(t.Context(), "Hello.")
+			assert.Equal(t, marks, err == nil, err)
+		})
 	}
 }
