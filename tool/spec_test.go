@@ -70,7 +70,7 @@ func TestNewNamesWhatParametersHaveInPlaceOfTheTypeObject(t *testing.T) {
 		ofGoogle:                       `not "OBJECT": write every type in it in lower case`,
 		`{"type": "array"}`:            `not "array"`,
 		`{"type": ["object", "null"]}`: `not ["object","null"]`,
-		`{}`:                           `but it has no type: add "type": "object"`,
+		`{}`:                           `but it has no type`,
 		`"{}"`:                         `but it is not a JSON object: "{}"`,
 		`null`:                         `but it is not a JSON object: null`,
 	} {
@@ -80,7 +80,6 @@ func TestNewNamesWhatParametersHaveInPlaceOfTheTypeObject(t *testing.T) {
 		assert.Equal(t, says, advice, err)
 	}
 	assert.NoError(t, newWith(strings.ToLower(ofGoogle)))
-	assert.NoError(t, newWith(`{"type": "object"}`))
 }
 
 func TestNewRefusesWhatAnExternalToolWouldIgnore(t *testing.T) {

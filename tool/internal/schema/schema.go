@@ -147,8 +147,8 @@ func notObjectError(raw json.RawMessage) error {
 	switch {
 	case err != nil || keywords == nil:
 		return fmt.Errorf("%w, but it is not a JSON object: %s", errNotObject, clip.Shorten(string(raw), 100))
-	case found == "":
-		return fmt.Errorf(`%w, but it has no type: add "type": "object"`, errNotObject)
+	case found == "": // adding one would not help if this is a whole declaration, with the schema inside
+		return fmt.Errorf("%w, but it has no type", errNotObject)
 	case strings.EqualFold(found, `"object"`): // Google's SDK writes all types in capitals
 		return fmt.Errorf("%w, not %s: write every type in it in lower case", errNotObject, found)
 	}
