@@ -24,7 +24,8 @@ func writesPageAnd(key string) func(arguments) plan.Call {
 }
 
 // serveWiki changes only pages that have been read. Edits fill an undo stack. Trashing a page
-// changes the menu, but only if the page was pinned.
+// changes the menu, but only if the page was pinned. Showing the menu counts as a read, although
+// it permits publishing, so publish must claim to write it.
 func serveWiki(rows row, name string, in arguments) (string, error) {
 	page, seen := "pages/"+in.ID, "seen/"+in.ID
 	switch {
@@ -141,6 +142,29 @@ func TestBothKindsOfSequenceRunAsAMessage(t *testing.T) {
 		wiki.world.Pairs = 4 // enough for one such message
 		assert.Contains(t, failing.Report(t, wiki.check), "look at the menu first", examples)
 	}
+}
+
+// Entering works in a fresh world, and after both earlier examples. It fails only in its probe,
+// which shares a world with the lock but not with the key.
+func TestAnExampleThatAHiddenEffectBlocksKeepsItsSetup(t *testing.T) {
+	enteredWithKey := 0
+	run := func(rows row, _ string, in arguments) (string, error) {
+		switch {
+		case in.ID != "enter":
+			rows[in.ID] = "yes"
+		case rows["key"] != "":
+			enteredWithKey++
+		case rows["lock"] != "":
+			return "", errors.New("locked")
+		}
+		return "done", nil
+	}
+	door := newStore(row{}, []declaration{{"door", "id", writesPageAnd("door")}}, mistake{}, run,
+		withID("door", "key"), withID("door", "lock"), withID("door", "enter"))
+	door.world.Pairs = -1
+	door.world.Digest = func(n *notes) (string, error) { return "key: " + n.texts["key"], nil }
+	tooltest.Property(t, door.world, door.tools)
+	assert.Equal(t, 2, enteredWithKey, "once among all examples, and once after the setup")
 }
 
 func TestRightClaimsPassBehindAHiddenGuard(t *testing.T) {
