@@ -79,9 +79,9 @@
 // An error wraps [harness.ErrFiltered], and has its words, if the status is 400 or 403 and the
 // server names a content filter that this package knows: those of Azure, OpenAI, DeepSeek, Qwen and
 // Zhipu, and a few of OpenRouter and LiteLLM. They come from public reports, and have been tested
-// only against mocks. Most of those two gateways' own guardrails are not recognized. For such a
+// only against mocks. Many of those two gateways' own guardrails are not recognized. For such a
 // filter, wrap the [harness.Model] in a function that looks for your gateway's words in the error,
-// and then returns fmt.Errorf("%w: %w", harness.ErrFiltered, err) with the model's message.
+// and replaces such an error with fmt.Errorf("%w: %w", harness.ErrFiltered, err).
 //
 // An error can quote a call or some reasoning. This package knows how llama.cpp, Ollama, Groq and
 // validators such as Pydantic usually begin a quote. From there on, nothing in the message counts
