@@ -49,30 +49,26 @@ func describeLine(line int) string { return fmt.Sprintf("line %d is damaged or n
 // endOfFile stands for the number of the next line if there is none.
 const endOfFile = 0
 
-// describeDocument says where the JSON at the start of a text is damaged. The text begins in the
-// line first, and ends before the line next.
-func describeDocument(text []byte, first, next int) string {
-	// A parser notices a missing comma or bracket only at what follows it.
-	const damagedAt = "the JSON is damaged at or before line %d"
-
-	text = bytes.TrimSpace(text) // or a string that is cut off would seem to contain a line feed
-	if text[0] != '{' && text[0] != '[' {
-		return describeLine(first)
-	}
-	err := json.NewDecoder(bytes.NewReader(text)).Decode(new(json.RawMessage))
-	syntax, isSyntax := errors.AsType[*json.SyntaxError](err)
-	switch {
-	case isSyntax:
-		accepted := text[:syntax.Offset-1]
-		lineFeeds := bytes.Count(accepted, []byte("\n"))
-		if lineFeeds == 0 {
-			return describeLine(first)
+// describeDocument says where a text is damaged whose decoding has failed with err. The text begins
+// in firstLine, and ends before nextLine.
+func describeDocument(text []byte, err error, firstLine, nextLine int) string {
+	line := nextLine
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		accepted, refused := text[:syntax.Offset-1], text[syntax.Offset-1:]
+		// A string that is cut off fails at the line feed that ends the text.
+		isCutOff := len(bytes.Trim(refused, "\n")) == 0
+		if !isCutOff {
+			line = firstLine + bytes.Count(accepted, []byte("\n"))
 		}
-		return fmt.Sprintf(damagedAt, first+lineFeeds)
-	case next == endOfFile:
-		return "the file ends too early, or its JSON lacks a closing bracket"
 	}
-	return fmt.Sprintf(damagedAt, next)
+	switch line {
+	case endOfFile:
+		return "the file ends too early, or its JSON lacks a closing bracket"
+	case firstLine:
+		return describeLine(line)
+	}
+	// A parser notices a missing comma or bracket only at what follows it.
+	return fmt.Sprintf("the JSON is damaged at or before line %d", line)
 }
 
 // A layout tells documents of many lines from records of one line each, by the first two lines.

@@ -37,6 +37,7 @@ func TestDamageInADocumentIsNamedWhereItIs(t *testing.T) {
 		{"cut after a comma", whole[:11], tooEarly},
 		{"cut in a string", whole[:21], tooEarly},
 		{"first line", "{a: 1,\n \"b\": 2}", "line 1 is damaged or not JSON"},
+		{"no-break space before it", "\u00A0" + whole, "line 1 is damaged or not JSON"},
 		{"text after it", whole + "200 OK", "line 6 is damaged or not JSON"},
 	} {
 		assert.Equal(t, tt.want, firstDamage(t, tt.content), tt.name)

@@ -127,8 +127,8 @@ func elements(value []byte) []json.RawMessage {
 }
 
 // flush reads the held lines as documents. Where that fails, it goes on in the next line.
-// The line with the number next follows the held ones.
-func (s *splitter) flush(next int) {
+// nextLine is the number of the line after the held ones.
+func (s *splitter) flush(nextLine int) {
 	const maxFailures = 100 // each can take as long as reading all the lines
 	if s.held.tooLarge {
 		s.tooLarge.add(describeTooLarge(s.from))
@@ -141,6 +141,7 @@ func (s *splitter) flush(next int) {
 		line, _, _ := bytes.Cut(rest, []byte("\n"))
 		size := min(len(line)+1, len(rest))
 		var document json.RawMessage
+		var err error
 		switch line = bytes.TrimSpace(line); {
 		case len(line) == 0:
 		case isRecord(line):
@@ -148,7 +149,9 @@ func (s *splitter) flush(next int) {
 		case line[0] != '{' && line[0] != '[' || failures >= maxFailures:
 			failures = max(failures, 1)
 		default:
-			if d := json.NewDecoder(bytes.NewReader(rest)); d.Decode(&document) == nil {
+			d := json.NewDecoder(bytes.NewReader(rest))
+			err = d.Decode(&document)
+			if err == nil {
 				s.each(0, document)
 				size = int(d.InputOffset())
 			} else {
@@ -157,8 +160,8 @@ func (s *splitter) flush(next int) {
 		}
 		if failures > 0 && firstFailure == "" {
 			firstFailure = describeLine(n)
-			if spansLines {
-				firstFailure = describeDocument(rest, n, next)
+			if spansLines && err != nil {
+				firstFailure = describeDocument(rest, err, n, nextLine)
 			}
 		}
 		rest, n = rest[size:], n+bytes.Count(rest[:size], []byte("\n"))
