@@ -34,6 +34,8 @@ func serveWiki(rows row, name string, in arguments) (string, error) {
 		return rows["menu"], nil
 	case rows[page] == "":
 		return "", errNotFound
+	case name == "grep":
+		return rows[page], nil
 	case name == "read":
 		rows[seen] = "yes"
 		return rows[page], nil
@@ -108,6 +110,16 @@ func TestCheckSearchesBehindAGuardThatTheDigestHides(t *testing.T) {
 		asAdvised := newWiki(m, "read a, read b, edit a, edit b")
 		assert.Contains(t, failing.Report(t, asAdvised.check), "claims too little")
 	}
+}
+
+// This read claims a write, because it permits the edit. So the edit's wrong claim shows only
+// beside grep, and only after the read.
+func TestAGuardedEditThatClaimsOnlyAReadIsFound(t *testing.T) {
+	setFlag(t, "rapid.checks", 0)
+	declarations := []declaration{{"read", "id", writesPage}, {"grep", "id", readsPage}, {"edit", "id", readsPage}}
+	wiki := newWiki(mistake{}, "grep a, read a, edit a")
+	wiki.tools = newStore(nil, declarations, mistake{}, serveWiki).tools
+	assert.Contains(t, failing.Report(t, wiki.check), `let edit also claim plan.Writes("pages/a")`)
 }
 
 func TestPropertySearchesBehindAGuardThatTheDigestHides(t *testing.T) {
