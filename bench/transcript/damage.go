@@ -3,9 +3,11 @@ package transcript
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+
+	"github.com/go-json-experiment/json/jsontext"
 )
 
 // damage is what had to be skipped in a file.
@@ -53,13 +55,11 @@ const endOfFile = 0
 // in firstLine, and ends before nextLine.
 func describeDocument(text []byte, err error, firstLine, nextLine int) string {
 	line := nextLine
-	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
-		accepted, refused := text[:syntax.Offset-1], text[syntax.Offset-1:]
-		// A string that is cut off fails at the line feed that ends the text.
-		isCutOff := len(bytes.Trim(refused, "\n")) == 0
-		if !isCutOff {
-			line = firstLine + bytes.Count(accepted, []byte("\n"))
-		}
+	syntax, hasOffset := errors.AsType[*jsontext.SyntacticError](err)
+	isCutOff := errors.Is(err, io.ErrUnexpectedEOF)
+	if hasOffset && !isCutOff {
+		accepted := text[:syntax.ByteOffset]
+		line = firstLine + bytes.Count(accepted, []byte("\n"))
 	}
 	switch line {
 	case endOfFile:

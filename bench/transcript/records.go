@@ -8,6 +8,8 @@ import (
 	"io"
 	"os"
 
+	"github.com/go-json-experiment/json/jsontext"
+
 	textfile "github.com/keywave-go/keywave/tool/text"
 )
 
@@ -126,6 +128,13 @@ func elements(value []byte) []json.RawMessage {
 	return all
 }
 
+// newDecoder returns a decoder that accepts what encoding/json does. That package cannot locate
+// damage, because the meaning of its offsets depends on the version of Go and on GOEXPERIMENT.
+func newDecoder(text []byte) *jsontext.Decoder {
+	return jsontext.NewDecoder(bytes.NewBuffer(text),
+		jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+}
+
 // flush reads the held lines as documents. Where that fails, it goes on in the next line.
 // nextLine is the number of the line after the held ones.
 func (s *splitter) flush(nextLine int) {
@@ -133,14 +142,16 @@ func (s *splitter) flush(nextLine int) {
 	if s.held.tooLarge {
 		s.tooLarge.add(describeTooLarge(s.from))
 	}
-	rest, n := s.held.bytes(), s.from
+	// With a line feed after it, a string that is cut off would look damaged instead.
+	rest := bytes.TrimRight(s.held.bytes(), "\n")
+	n := s.from
 	spansLines := s.layout.spansLines
 	s.held, s.from, s.inDocument, s.layout = buffer{}, 0, false, layout{}
 	failures, firstFailure := 0, ""
 	for len(rest) > 0 {
 		line, _, _ := bytes.Cut(rest, []byte("\n"))
 		size := min(len(line)+1, len(rest))
-		var document json.RawMessage
+		var document jsontext.Value
 		var err error
 		switch line = bytes.TrimSpace(line); {
 		case len(line) == 0:
@@ -149,8 +160,8 @@ func (s *splitter) flush(nextLine int) {
 		case line[0] != '{' && line[0] != '[' || failures >= maxFailures:
 			failures = max(failures, 1)
 		default:
-			d := json.NewDecoder(bytes.NewReader(rest))
-			err = d.Decode(&document)
+			d := newDecoder(rest)
+			document, err = d.ReadValue()
 			if err == nil {
 				s.each(0, document)
 				size = int(d.InputOffset())

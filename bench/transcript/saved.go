@@ -155,7 +155,7 @@ func (s *saved) searchObject(value []byte, depth int) (found bool) {
 		}
 		return true
 	}
-	d := jsontext.NewDecoder(bytes.NewBuffer(value), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	d := newDecoder(value)
 	_, _ = d.ReadToken()
 	for d.PeekKind() == '"' {
 		_, _ = d.ReadToken()
