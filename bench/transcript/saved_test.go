@@ -196,6 +196,29 @@ func TestASavedFileThatGivesNoMessageSaysWhy(t *testing.T) {
 	}
 }
 
+func TestToolCallsAloneMakeNoLogOfGemini(t *testing.T) {
+	const calls = `"toolCalls": [{"id": "a", "name": "get", "args": {}}]`
+	const ofFork = `{"id": "m", "type": "qwen", ` + calls + `}`
+	for _, tt := range []struct{ content, agent string }{
+		{`{"id": "m", "type": "gemini", ` + calls + `}`, "gemini"},
+		{`{"messages": [` + ofFork + `], "projectHash": "h"}`, "gemini"},
+		{lines(`{"projectHash": "h"}`, `{"type": "user"}`, ofFork), "gemini"},
+		{`{"type": "llm", "toolCalls": 1, "message": ` + anthropic.ask("a") + `}`, "provider"},
+		{`{` + calls + `, "response": ` + completion(chat.ask("a")) + `}`, "provider"},
+	} {
+		log, err := transcript.Read(saveAs(t, tt.content))
+		require.NoError(t, err)
+		require.Len(t, log.Messages, 1, tt.content)
+		assert.Equal(t, tt.agent, log.Messages[0].Agent, tt.content)
+		assert.Empty(t, log.Problems, tt.content)
+	}
+
+	_, err := transcript.Read(saveAs(t, `{"Role": "user", "ToolCalls": null}`))
+	assert.ErrorIs(t, err, transcript.ErrUnknown)
+	_, err = transcript.Read(saveAs(t, `{"projectHash": "h", "messages": []}`))
+	assert.NoError(t, err)
+}
+
 // BenchmarkSaved reports how many times as long 10,000 messages take as 1,000. Linear is 10.
 func BenchmarkSaved(b *testing.B) {
 	step := chat.step("a", "b")

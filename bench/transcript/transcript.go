@@ -135,6 +135,8 @@ type reader struct {
 	records   int                 // how many have been read
 	programs  *Message            // the last one with a program of Codex
 
+	hasProjectHash bool // as the logs of Gemini CLI and its forks have before their messages
+
 	// These belong to the record that is read.
 	agent string
 	dir   string
@@ -208,6 +210,7 @@ func (r *reader) read(data []byte) {
 func (r *reader) dispatch(e *record) {
 	r.now = parseTime(e.Timestamp)
 	r.dir = first(e.CWD, e.Info.Directory, e.Info.Path.CWD, r.dir)
+	r.hasProjectHash = r.hasProjectHash || e.ProjectHash != ""
 	r.known++
 	switch {
 	case e.ofKeywave():
@@ -219,8 +222,10 @@ func (r *reader) dispatch(e *record) {
 		r.found = true // what is not read is counted for each message
 	case e.Parts != nil:
 		r.openCode(e)
-	case e.ToolCalls != nil || e.ProjectHash != "":
+	case r.isOfGemini(e):
 		r.gemini(e)
+	case e.ToolCalls != nil: // a host's own record, which the cases below could take for an agent's
+		r.known--
 	case e.Payload != nil:
 		r.codex(e)
 	case e.Item != nil:
