@@ -221,6 +221,33 @@ func TestParseCallsErrors(t *testing.T) {
 	}
 }
 
+func TestParseCallsRefusesTheCallsOfAHostsOwnType(t *testing.T) {
+	const call = `{"function": {"name": "ship", "arguments": "{}"}}`
+	for _, form := range []string{
+		`{"role": "assistant", "content": "", "toolCalls": [%s]}`,
+		`{"role": "assistant", "tool_calls": [ ], "toolcalls": [%s]}`,
+		`{"role": "assistant", "toolCalls": {"c1": %s}}`,
+		`{"role": "assistant", "toolCalls": %q}`,
+		`{"Role": "assistant", "ToolCalls": [%s]}`,
+		`{"choices": [{"finishReason": "content_filter", "message": {"toolCalls": [%s]}}]}`,
+		`{"done": true, "message": {"toolCalls": [%s]}}`,
+	} {
+		_, err := tool.ParseCalls(fmt.Appendf(nil, form, call))
+		require.ErrorContains(t, err, "response as the provider sent it", form)
+		assert.NotContains(t, err.Error(), "tool_calls", "after a renaming, withdrawn calls would run")
+	}
+	for members, want := range map[string]int{
+		`null`: 0, `[ ]`: 0, `"[]"`: 0, `2`: 0, `"2"`: 0,
+
+		`[` + call + `], "tool_calls": [` + call + `]`:                      1,
+		`[` + call + `], "content": [{"type": "tool_use", "name": "ship"}]`: 1,
+	} {
+		calls, err := tool.ParseCalls([]byte(`{"role": "assistant", "toolCalls": ` + members + `}`))
+		require.NoError(t, err, members)
+		assert.Len(t, calls, want, members)
+	}
+}
+
 func TestParseCallsNamesAnUnknownTypeAndTheExpectedOne(t *testing.T) {
 	const ofLangChain = `{"name": "ship", "args": {"order": "7"}, "type": "tool_call"}`
 	parse := func(member, call string) ([]tool.Call, error) {
