@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat 2b2632bb045f1592432a11ec09dda43a5a429fdd $(MODULES)
+	.ci/compat 0e6770e7e09cdfe398221ffaa828e50adebfe413 $(MODULES)
