@@ -25,7 +25,7 @@ type Tool struct {
 	Run    func(ctx context.Context, args json.RawMessage) (string, error)
 }
 
-// A runFunc runs a tool as the dispatcher does, with its hooks and records.
+// A runFunc runs a tool as the dispatcher does, with its checks and records.
 type runFunc func(ctx context.Context, t Tool, args json.RawMessage) (string, error)
 
 func wrap(run runFunc, own ...Tool) ([]*tool.Tool, error) {
