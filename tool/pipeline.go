@@ -129,8 +129,13 @@ func (p *Pipeline) handler() Handler {
 // arguments, also in a copy that middleware passes on, the call is [NotRun]. A call has another
 // Invocation when it starts than while it waited, because its tool and its class can have changed.
 type Invocation struct {
-	Index     int             // the place of the call in its message or [Async], or among the calls of its parent
-	Call      Call            // as the model wrote it
+	Index int // the place of the call in its message or [Async], or among the calls of its parent
+
+	// Call is the call as the model wrote it. Its ID is empty if a program has made the call, and
+	// a provider can omit or repeat IDs. So do not use the ID as an idempotency key, not even
+	// together with Parent and Index: a service would drop different calls as copies.
+	Call Call
+
 	Parent    *Invocation     // the call whose body has made this one; nil: the model has
 	Tool      *Tool           // nil if there is none with this name
 	Arguments json.RawMessage // {} if the model wrote none; nil if they are not JSON

@@ -38,7 +38,8 @@ function apply({keep, more, items = [], questions = [], running = false}) {
   showQuestions(questions)
   byID("working").hidden = !running // the model can be silent for minutes, as during retries
   byID("send").ariaDisabled = String(running)
-  // Stop is enabled only when the turn has begun, so that it cannot overtake its message.
+  // Stop is enabled only when the turn has begun, because that turn's message has arrived by then.
+  // On a stalled connection, a stop can still overtake a further message, which then runs.
   byID("stop").ariaDisabled = String(!running && questions.length === 0)
   if (unconfirmed && arrived.has(unconfirmed.id)) {
     if (input.value === unconfirmed.message) input.value = ""
