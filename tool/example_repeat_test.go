@@ -21,12 +21,12 @@ type policy = func(context.Context, *tool.Invocation) (tool.Verdict, error)
 // other calls to next. It remembers every call in memory, so make one for each conversation.
 //
 // It does not know what has happened between two copies. So it also denies a second try after a
-// failure, and the last call of "set 1, set 2, set 1", which leaves the value at 2. Pass the calls
-// of tools that are safe to repeat directly to next. List those tools rather than the others,
-// because a repeated program or sub-agent would make all its calls again.
+// failure, and the last call of "set 1, set 2, set 1", which leaves the value at 2. Add an exception
+// for the tools that are safe to repeat. A list of the unsafe ones is easily incomplete, because a
+// repeated program or sub-agent makes all its calls again.
 //
-// A copy still runs if its arguments are spelt differently, as with other spaces, or if it comes
-// after a question that was postponed with [tool.ErrPending].
+// A copy can still run if its arguments are spelt differently, if only in their spacing, or if it
+// comes after a question that was postponed with [tool.ErrPending].
 func withoutRepeats(next policy) policy {
 	type key struct {
 		message         uint64

@@ -11,7 +11,7 @@ import (
 )
 
 // newProjects has a session, which remembers the selected project and the order of its reads. The
-// digest shows only the given rows.
+// digest shows the projects, and the given parts of the session.
 func newProjects(m mistake, shown ...string) store {
 	declarations := []declaration{
 		{"select", "id", func(arguments) plan.Call { return plan.Writes("session") }},
@@ -32,7 +32,7 @@ func newProjects(m mistake, shown ...string) store {
 		withID("read", "a"), withID("read", "b"), withID("select", "a"), withID("select", "b"))
 	projects.world.Pairs = 10
 	projects.world.Digest = func(n *notes) (string, error) {
-		rows := row{}
+		rows := row{"a": n.texts["a"], "b": n.texts["b"]}
 		for _, key := range shown {
 			rows[key] = n.texts[key]
 		}
@@ -46,8 +46,8 @@ func TestASessionInTheDigestRevealsItsMissingClaim(t *testing.T) {
 	report := func(m mistake, shown ...string) string { return failing.Report(t, newProjects(m, shown...).check) }
 	noSessionKey := mistake{tool: "select", classify: readsPage}
 
-	assert.Empty(t, report(noSessionKey, "a", "b"))
-	assert.Regexp(t, `(?s)claims too little.*/selected`, report(noSessionKey, "a", "b", "selected"))
-	assert.Empty(t, report(mistake{}, "a", "b", "selected"))
-	assert.Contains(t, report(mistake{}, "a", "b", "selected", "reads"), "/reads", "the order of reads must stay out")
+	assert.Empty(t, report(noSessionKey), "without the session, the mistake is missed")
+	assert.Regexp(t, `(?s)claims too little.*/selected`, report(noSessionKey, "selected"))
+	assert.Empty(t, report(mistake{}, "selected"))
+	assert.Contains(t, report(mistake{}, "selected", "reads"), "/reads", "the order of reads must stay out")
 }

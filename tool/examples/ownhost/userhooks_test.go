@@ -85,7 +85,7 @@ func TestAnUnknownHookLosesNoEditOfAnotherConversationEvenAfterACancel(t *testin
 				running.Wait()
 				time.Sleep(time.Minute) // for an abandoned hook
 				assert.Equal(t, []string{"edited"}, results)
-				assert.Equal(t, want, notes(t, w))
+				assert.Equal(t, want, notes(t, w), "cancel after %v", cancelAfter)
 			})
 		}
 	}
@@ -93,17 +93,21 @@ func TestAnUnknownHookLosesNoEditOfAnotherConversationEvenAfterACancel(t *testin
 
 // The hook matches only the reviewer's inner read.
 func TestASubAgentWithAnUnknownHookKeepsItsPlace(t *testing.T) {
-	for want, rule := range map[string]hookRule{
-		"OLD, new": asAdvised,
-		"OLD, NEW": unchanged, // the edit overtakes the hook
-		"old":      exclusive, // the read waits for its parent until the cancel
+	for _, tt := range []struct {
+		rule hookRule
+		want string
+		err  error
+	}{
+		{asAdvised, "OLD, new", nil},
+		{unchanged, "OLD, NEW", nil},                 // the edit overtakes the hook
+		{exclusive, "old", context.DeadlineExceeded}, // the read waits for its parent
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorkspace(t)
 			c := joinWithHook(t, w, asAdvised)
 			onlyList := orAlone(w.root.Reads("list"))
 			onlyList.MakesCalls = true
-			c.declare("review", rule(onlyList))
+			c.declare("review", tt.rule(onlyList))
 			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 			defer cancel()
 			review := c.tools["review"]
@@ -114,8 +118,8 @@ func TestASubAgentWithAnUnknownHookKeepsItsPlace(t *testing.T) {
 			c.tools["review"] = review
 
 			_, err := c.dispatch(ctx, []Call{{Name: "review"}, editNotes})
-			assert.ErrorIs(t, err, ctx.Err())
-			assert.Equal(t, want, notes(t, w))
+			assert.ErrorIs(t, err, tt.err)
+			assert.Equal(t, tt.want, notes(t, w))
 		})
 	}
 }
