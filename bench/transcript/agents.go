@@ -245,13 +245,15 @@ func (r *reader) openCode(e *record) {
 	}
 }
 
-// isOfGemini reports whether a record is one of the Gemini CLI, or of a fork, whose messages have
-// another type. ToolCalls alone does not show that, because many hosts use the same name.
+// isOfGemini reports whether a record is one of the Gemini CLI or of a fork. ToolCalls alone
+// does not show that, because many hosts use the same name.
 func (r *reader) isOfGemini(e *record) bool {
 	if e.ToolCalls == nil {
 		return e.ProjectHash != ""
 	}
-	return e.Type == "gemini" || r.hasProjectHash
+	// The messages of a damaged document are read one by one, without its hash.
+	hasKnownType := e.Type == "gemini" || e.Type == "qwen"
+	return r.hasProjectHash || (hasKnownType && e.Role == "")
 }
 
 // gemini reads a message of the Gemini CLI. It has no times of single calls.

@@ -198,7 +198,7 @@ func TestASavedFileThatGivesNoMessageSaysWhy(t *testing.T) {
 
 func TestToolCallsAloneMakeNoLogOfGemini(t *testing.T) {
 	const calls = `"toolCalls": [{"id": "a", "name": "get", "args": {}}]`
-	const ofFork = `{"id": "m", "type": "qwen", ` + calls + `}`
+	const ofFork = `{"id": "m", "type": "fork", ` + calls + `}`
 	for _, tt := range []struct{ content, agent string }{
 		{`{"id": "m", "type": "gemini", ` + calls + `}`, "gemini"},
 		{`{"messages": [` + ofFork + `], "projectHash": "h"}`, "gemini"},
@@ -213,7 +213,12 @@ func TestToolCallsAloneMakeNoLogOfGemini(t *testing.T) {
 		assert.Empty(t, log.Problems, tt.content)
 	}
 
-	_, err := transcript.Read(saveAs(t, `{"Role": "user", "ToolCalls": null}`))
+	cutOff := lines(`{`, `"projectHash": "h", "messages": [`, `{"type": "qwen", `+calls+`},`)
+	log, err := transcript.Read(saveAs(t, cutOff))
+	require.NoError(t, err)
+	assert.Len(t, log.Messages, 1)
+
+	_, err = transcript.Read(saveAs(t, `{"Role": "user", "ToolCalls": null}`))
 	assert.ErrorIs(t, err, transcript.ErrUnknown)
 	_, err = transcript.Read(saveAs(t, `{"projectHash": "h", "messages": []}`))
 	assert.NoError(t, err)

@@ -166,7 +166,7 @@ type record struct {
 	Data        json.RawMessage // Copilot, and sub-agents of Claude Code
 	Parts       json.RawMessage // OpenCode
 	Info        openCodeInfo
-	ToolCalls   json.RawMessage // Gemini
+	ToolCalls   json.RawMessage // Gemini, and the own types of hosts
 	ProjectHash string
 
 	Messages []json.RawMessage // of a document
@@ -188,7 +188,7 @@ var callLike = regexp.MustCompile(`"type"\s*:\s*"(tool|function)[-_/]?([uU]se|[c
 var foreignCall = regexp.MustCompile(strings.NewReplacer(
 	"CALL", `(tool|function)[-_/]?(use|call|request|invocation)s?`,
 	"QUOTE", `\\*"`,
-).Replace(`(?i)"CALL(_?ids?)?QUOTE\s*:\s*(\[\s*)?(\{|QUOTE\w)|` + // a member that is not empty
+).Replace(`(?i)"CALL(_?ids?)?QUOTE\s*:\s*(\[\s*)?(\{|QUOTE\w|QUOTE\[\{)|` + // a member that is not empty
 	`(type|kind)QUOTE\s*:\s*QUOTE(custom_)?CALL|` +
 	`\.tool_calls\.\d|[".]tool\.name"|"run_type"\s*:\s*"tool"`)) // the attributes of spans
 

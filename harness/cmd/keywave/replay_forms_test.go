@@ -84,6 +84,8 @@ func TestReplaySaysHowToConvertAFormThatItCannotRead(t *testing.T) {
 		"with IDs":    `{"id":"m1","role":"assistant","toolCalls":[{"id":"a","name":"get","input":{}}]}`,
 		"camel case":  `{"role":"assistant","content":"","toolCalls":[{"function":{"name":"get"}}]}`,
 		"lower case":  `[{"type":"assistant","toolcalls":[{"name":"get","args":{}}]}]`,
+		"for Gemini":  `{"Type":"gemini","Role":"assistant","ToolCalls":[{"Name":"get"}]}`,
+		"a table row": `{"Role":"assistant","ToolCalls":"[{\"Name\":\"get\"}]"}`,
 		"attributes":  `{"attributes":{"llm.output_messages.0.message.tool_calls.0.tool_call.function.name":"get"}}`,
 		"a span":      `{"attributes":[{"key":"gen_ai.tool.name","value":{"stringValue":"get"}}]}`,
 		"custom tool": `{"event":{"type":"custom_tool_call","name":"get"}}`,
