@@ -12,7 +12,7 @@ import (
 
 func TestRareNoiseIsNotBlamedOnClaims(t *testing.T) {
 	// These are the numbers of a comparison's worlds.
-	const reversed, concurrent, reversedAgain = 2, 3, 13
+	const reversed, concurrent, reversedAgain = 2, 3, 3 + serialRepeats
 	for _, tt := range []struct {
 		name        string
 		class       plan.Call
