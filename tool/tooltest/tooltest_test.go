@@ -115,6 +115,7 @@ func TestCallsThatCannotBeRepeated(t *testing.T) {
 	var outlives atomic.Int64
 	text := failure(t, newTool("ticket", free, func(*notes, struct{}) string { return fmt.Sprint(outlives.Add(1)) }))
 	assert.Contains(t, text, "These calls give other results each time")
+	assert.Contains(t, text, "decides by the clock")
 }
 
 func TestToolThatNeverSucceeds(t *testing.T) {
