@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat 0e6770e7e09cdfe398221ffaa828e50adebfe413 $(MODULES)
+	.ci/compat 47654ff638d8df9f8a0cd7fd101ddc0974ee8120 $(MODULES)
