@@ -103,12 +103,15 @@ const mayHaveRun = "it may have had an effect, check before you try again"
 
 // send sends a call, and returns when it has ended, as far as that can be known.
 func (s *server) send(ctx context.Context, t *sdk.Tool, params *sdk.CallToolParams) (json.RawMessage, error) {
+	// Close also cancels ctx, with a cause which says that the call may have run. If that were read
+	// last, a Close between these two steps would give it to a call that was never sent.
+	cancelled := context.Cause(ctx)
 	c, err := s.connected()
 	if err != nil {
 		return nil, fmt.Errorf("nothing was done, because the server %s is not connected: %v", s.Name, err)
 	}
-	if ctx.Err() != nil {
-		return nil, context.Cause(ctx)
+	if cancelled != nil {
+		return nil, cancelled
 	}
 	ctx, answer := expectAnswer(ctx)
 	defer answer.end()

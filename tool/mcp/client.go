@@ -72,7 +72,12 @@ func (c *Client) Ready(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// Close ends the connections and the servers that were started, and removes the tools from the Set. Calls that still run fail.
+// Close ends the connections and the servers that were started, and removes the tools from the Set.
+// Calls that still run fail, and those that still wait are not sent.
+//
+// Close also ends [Server.CancelWait]. A server with a URL can then still be working on a write when
+// a new Client sends the next one. So before you replace a Client, cancel its calls and wait for
+// them to return.
 func (c *Client) Close() {
 	c.close(errors.New("the client is closed"))
 	c.running.Wait()
@@ -174,6 +179,11 @@ func newServer(c *Client, description Server) (*server, error) {
 
 // connected returns the connection, or why there is none.
 func (s *server) connected() (*connection, error) {
+	// Close fails the running calls at once, but their connection can take a while to end. The calls
+	// that have waited for them must not be sent over it.
+	if closed := context.Cause(s.client.ctx); closed != nil {
+		return nil, closed
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.conn, s.failure
