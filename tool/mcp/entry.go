@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"os"
 	"regexp"
 	"slices"
@@ -70,14 +71,22 @@ func (e *entry) read(data jsontext.Value) (on bool) {
 	e.readEnv()
 	e.readAddress()
 	e.readTools()
-	s.Timeout = time.Duration(take[float64](e, "tool_timeout_sec") * float64(time.Second))
+	s.Timeout = e.duration("tool_timeout_sec", time.Second)
 	if e.dialect == gemini { // other clients count seconds, or mean the start of the server
-		s.Timeout = time.Duration(take[float64](e, "timeout") * float64(time.Millisecond))
+		s.Timeout = e.duration("timeout", time.Millisecond)
 	}
-	s.Timeout = max(s.Timeout, 0)
 	e.fail(cmp.Or(s.declare(take[jsontext.Value](e, "keywave")), s.check()))
 	e.warnOfRest()
 	return true
+}
+
+// duration takes a member that counts units of time. A negative number gives zero.
+func (e *entry) duration(name string, unit time.Duration) time.Duration {
+	nanoseconds := take[float64](e, name) * float64(unit)
+	if nanoseconds >= math.MaxInt64 { // people write a row of nines for "never"
+		return math.MaxInt64
+	}
+	return time.Duration(max(nanoseconds, 0))
 }
 
 func (e *entry) readCommand() {

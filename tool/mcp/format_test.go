@@ -2,6 +2,7 @@ package mcp_test
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -144,6 +145,33 @@ func TestWarnings(t *testing.T) {
 		at + `"dev" is ignored`,
 		at + `"sandboxEnabled" is ignored`,
 	}, warnings)
+}
+
+func TestAHugeTimeoutIsAVeryLongTime(t *testing.T) {
+	const longest = time.Duration(math.MaxInt64)
+	for _, form := range []struct {
+		file, text string
+		unit       time.Duration
+	}{
+		{"config.toml", "[mcp_servers.s]\ncommand = 'x'\ntool_timeout_sec = %s\n", time.Second},
+		{"mcp.json", `{"servers": {"s": {"command": "x", "tool_timeout_sec": %s}}}`, time.Second},
+		{".gemini/settings.json", `{"mcpServers": {"s": {"command": "x", "timeout": %s}}}`, time.Millisecond},
+	} {
+		for number, want := range map[string]time.Duration{
+			"1.5":                 3 * form.unit / 2,
+			"2147483648":          2147483648 * form.unit,
+			"9999999999999":       longest,
+			"9223372036854775807": longest,
+			"1e300":               longest,
+			"-1":                  0,
+			"-9999999999999":      0,
+		} {
+			servers, warnings, err := mcp.ReadConfigIn(project(t, form.file, fmt.Sprintf(form.text, number)))
+			require.NoError(t, err, "%s: %s", form.file, number)
+			assert.Empty(t, warnings)
+			assert.Equal(t, want, servers[0].Timeout, "%s: %s", form.file, number)
+		}
+	}
 }
 
 func TestConfigsThatCannotBeFollowed(t *testing.T) {
