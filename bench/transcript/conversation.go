@@ -39,6 +39,8 @@ func (s *saved) add(c *conversation, o *savedObject, value []byte) {
 		s.endMessage(c)
 		message := s.parse(o.asResponse(value), s.line)
 		c.entries = append(c.entries, savedEntry{role: "assistant", message: message})
+	case o.Role != "user" && o.Role != "tool" && ownCalls.Match(value): // such as "ai"
+		s.skip(errForm)
 	case o.Role == "user" && o.text() != "":
 		s.endMessage(c)
 		c.entries = append(c.entries, savedEntry{role: "user", text: o.text()})

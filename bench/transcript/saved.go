@@ -44,6 +44,7 @@ var (
 	// otherCall finds the calls of the Responses API that a host must answer, besides functions.
 	otherCall = regexp.MustCompile(`"type"\s*:\s*"(custom_tool|apply_patch|computer|(local_)?shell|tool_search)_call"`)
 
+	errForm   = errors.New("it can have calls, but is no response, conversation or request")
 	errStream = errors.New("it has pieces of messages, as a stream sends them: save whole responses")
 	errOwed   = errors.New("it has function_call items without their outputs, so it does not show " +
 		"which calls were one message: save whole responses, or the outputs too")
@@ -97,7 +98,7 @@ func (s *saved) read(line int, record []byte) {
 	s.pair(lists, responses)
 	s.found = s.found || found
 	if !found && callLike.Match(record) {
-		s.skip(errors.New("it can have calls, but is no response, conversation or request"))
+		s.skip(errForm)
 	}
 }
 
@@ -168,6 +169,7 @@ func (s *saved) searchObject(value []byte, depth int) (found bool) {
 
 func (s *saved) searchList(value []byte, depth int) (found bool) {
 	c := new(conversation)
+	passedOver := 0
 	for _, element := range elements(value) {
 		var o savedObject
 		decode(element, &o)
@@ -178,8 +180,16 @@ func (s *saved) searchList(value []byte, depth int) (found bool) {
 		}
 		inElement := s.search(element, depth+1)
 		found = found || inElement
+		if !inElement && ownCalls.Match(element) {
+			passedOver++
+		}
 	}
 	s.end(c)
+	if found { // otherwise the whole list counts as one, where it stands
+		for range passedOver {
+			s.skip(errForm)
+		}
+	}
 	return found
 }
 

@@ -224,6 +224,45 @@ func TestToolCallsAloneMakeNoLogOfGemini(t *testing.T) {
 	assert.NoError(t, err)
 }
 
+func TestAHostsOwnMessageAmongReadableOnesIsUnreadIfItHasCalls(t *testing.T) {
+	const calls = `[{"ID": "x", "Name": "ship", "Arguments": "{}"}]`
+	for message, unread := range map[string]int{
+		`{"Role": "assistant", "Content": "", "ToolCalls": ` + calls + `}`:               1,
+		`{"role": "assistant", "content": "", "TOOLCALLS": ` + calls + `}`:               1,
+		`{"Role": "assistant", "ToolCalls": ` + calls + `}`:                              1,
+		`{"role": "assistant", "toolCalls": ` + calls + `}`:                              1,
+		`{"Role": "ai", "Content": "", "ToolCalls": ` + calls + `}`:                      1,
+		`{"Role": 2, "Content": "", "ToolCalls": ` + calls + `}`:                         1,
+		`{"Choices": [{"Content": "", "ToolCalls": ` + calls + `}]}`:                     1,
+		`[{"ToolCalls": ` + calls + `}]`:                                                 1,
+		`{"Role": "assistant", "Content": "", "ToolCalls": "[\n {\"Name\": \"ship\"}]"}`: 1,
+		`{"Role": "assistant", "Content": "", "ToolCalls": {"x": {"Name": "ship"}}}`:     1,
+
+		`{"Role": "assistant", "Content": "done", "ToolCalls": null}`:                             0,
+		`{"Role": "assistant", "Content": "done", "ToolCalls": [ ], "ToolCallID": ""}`:            0,
+		`{"Role": "assistant", "Content": "done", "ToolCalls": "[]"}`:                             0,
+		`{"Role": "assistant", "Content": "done", "ToolCalls": {"ship": 2}}`:                      0,
+		`{"Role": "assistant", "Content": "Write {\"ToolCalls\": [{\"ID\": 1}]} there"}`:          0,
+		`{"Role": "ai", "Content": "done", "ToolCalls": null}`:                                    0,
+		`{"Role": "tool", "Content": "ok", "ToolCalls": ` + calls + `}`:                           0,
+		`{"Role": "user", "Content": "", "ToolCalls": ` + calls + `}`:                             0,
+		`{"ToolCalls": ` + calls + `, "Response": ` + completion(says("assistant", "done")) + `}`: 0,
+	} {
+		for _, content := range []string{
+			lines(message, chat.ask("a")),
+			list(chat.step("a"), message),
+			request(message, chat.step("a")),
+			lines(items.call, message, items.results),
+		} {
+			log, err := transcript.Read(saveAs(t, content))
+			require.NoError(t, err, content)
+			assert.Len(t, log.Messages, 1, content)
+			assert.Equal(t, unread, log.Unread, content)
+			assert.Len(t, log.Problems, unread, content)
+		}
+	}
+}
+
 // BenchmarkSaved reports how many times as long 10,000 messages take as 1,000. Linear is 10.
 func BenchmarkSaved(b *testing.B) {
 	step := chat.step("a", "b")
