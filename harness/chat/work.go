@@ -19,11 +19,19 @@ import (
 // a timeout, and Shutdown does not refuse them. If Config fails, such a note is still stored, unless
 // the session has no log or is deleted.
 //
+// Stop does not wait for that report, which is stored only when the work's calls have returned. If
+// the user writes before that, the model answers without knowing of the stop. To keep that time
+// short, let your tools and questions obey their context. Even then, a handler that stops and sends
+// a message at once usually overtakes the report.
+//
 // The work keeps the turn that has started it in memory. So let a recurring job loop inside one Go,
 // instead of starting each round from the turn of its last report.
 //
 // If the work panics, package slog gets the stack, and the model learns of the crash with its next
 // request.
+//
+// For work that must outlive a stop, start a goroutine with exec.Detach instead. Its report then
+// runs calls even after a stop, Shutdown refuses that report, and a panic ends the process.
 func (s *Sessions) Go(ctx context.Context, id string, work func(ctx context.Context)) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
