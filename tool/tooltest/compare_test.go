@@ -20,7 +20,8 @@ func TestRareNoiseIsNotBlamedOnClaims(t *testing.T) {
 		want, order string
 	}{
 		{"serial", plan.Call{}, map[int]string{reversed: "stale", reversedAgain: "stale"}, notRepeatable, "call 1, then"},
-		{"reversed once", plan.Free(), map[int]string{reversed: "stale"}, notRepeatable, "call 2, then"},
+		{"serial once", plan.Free(), map[int]string{reversed: "stale", reversedAgain - 1: "stale"}, notRepeatable, "call 1, then"},
+		{"reversed once", plan.Free(), map[int]string{reversed: "stale"}, differedOnce, "call 2, then"},
 		{"reversed twice", plan.Free(), map[int]string{reversed: "at 9:00", reversedAgain: "at 9:01"}, claimsTooLittle, "call 2, then"},
 		{"overlap", plan.Free(), map[int]string{concurrent: "torn"}, claimsTooLittle, "call 1 together with"},
 	} {
@@ -47,5 +48,10 @@ func TestRareNoiseIsNotBlamedOnClaims(t *testing.T) {
 		report := c.compare(t, []tool.Call{{Name: "edit"}, {Name: "edit"}}, 1).report
 		assert.Contains(t, report, tt.want, tt.name)
 		assert.Contains(t, report, "order: "+tt.order, tt.name)
+		if tt.want == differedOnce {
+			assert.NotContains(t, report, "also one by one")
+			assert.NotContains(t, report, "Proposal")
+			assert.Regexp(t, `(?s)missing claim or noise.*World.Normalize.*Sort`, report)
+		}
 	}
 }
