@@ -15,8 +15,9 @@ import (
 
 // A Workspace is a directory that several conversations share.
 type Workspace struct {
-	root   *keys.Root
-	domain exec.Domain // one for each workspace, because an exclusive call holds up all of it
+	root    *keys.Root
+	domain  exec.Domain   // one for each workspace, because an exclusive call holds up all of it
+	options []exec.Option // any others, such as exec.Tenant or exec.Shared
 }
 
 // A Call is what the model asks for.
@@ -44,6 +45,8 @@ type Model func(ctx context.Context, task string, history []Result) (calls []Cal
 type User struct {
 	Ask  func(ctx context.Context, question string) (string, error) // must return when ctx is done
 	Show func(progress string)                                      // is called concurrently
+
+	Hooks Hooks
 }
 
 // A Conversation is that of a user with a model, or that of one of its sub-agents.

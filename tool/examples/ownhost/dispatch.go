@@ -54,6 +54,7 @@ func (c *Conversation) dispatch(ctx context.Context, calls []Call) ([]Result, er
 		switch e := err.(type) {
 		case nil:
 		case *exec.NotRunError:
+			c.user.Show("not run: " + call.String())
 			text = "The call did not run: " + e.Cause.Error()
 		case *exec.AbandonedError:
 			text = "The call did not stop in time, and may still have an effect."
@@ -62,10 +63,15 @@ func (c *Conversation) dispatch(ctx context.Context, calls []Call) ([]Result, er
 		}
 		results = append(results, Result{Call: call.Call, Text: text, Failed: err != nil})
 	}
-	err := exec.EachApproved(ctx, pending, claims, approve, run, answer,
-		exec.In(c.workspace.domain),
-		exec.GracePeriod(5*time.Second),
-	)
+	options := []exec.Option{exec.In(c.workspace.domain), exec.GracePeriod(5 * time.Second)}
+	options = append(options, c.workspace.options...)
+
+	// A host without hooks leaves out these three lines.
+	claims = c.withHookClaims(claims)
+	approve = c.withHooksBefore(approve, claims, options)
+	run = c.withHooksAfter(run)
+
+	err := exec.EachApproved(ctx, pending, claims, approve, run, answer, options...)
 	return results, err
 }
 

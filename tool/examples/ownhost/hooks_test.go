@@ -3,219 +3,324 @@ package main
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
 )
 
-// These tests check where the guide puts hooks and quotas. Each has another place as its control.
-
-// A step is a hook, a question, a quota or a tool's work, for a call such as "edit a".
-type step func(call string) error
-
-// A port is a host that has put its steps into approve and run.
-type port struct {
-	approve, run []step
-	alsoReads    []string
+func hookOn(run func(context.Context, Call) error, tools ...string) Hook {
+	return Hook{Matches: func(tool string) bool { return slices.Contains(tools, tool) }, Run: run}
 }
 
-// send returns "ok" or the error of each call.
-func (p port) send(ctx context.Context, message string, options ...exec.Option) (results []string) {
-	claims := func(call string) plan.Call {
-		verb, file, _ := strings.Cut(call, " ")
-		if verb == "edit" {
-			return plan.Writes(file)
-		}
-		return plan.Reads(append([]string{file}, p.alsoReads...)...)
-	}
-	take := func(steps []step, call string) error {
-		for _, s := range steps {
-			if err := s(call); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	approve := func(_ context.Context, call string) error { return take(p.approve, call) }
-	run := func(_ context.Context, call string) (string, error) { return "ok", take(p.run, call) }
-	answer := func(_, text string, err error) {
-		switch e := err.(type) {
-		case nil:
-		case *exec.NotRunError:
-			text = e.Cause.Error()
-		case *exec.AbandonedError:
-			text = "unknown"
-		default:
-			text = err.Error()
-		}
-		results = append(results, text)
-	}
-	_ = exec.EachApproved(ctx, strings.Split(message, ", "), claims, approve, run, answer, options...)
-	return results
-}
-
-// A tally counts the calls that reach a step.
-type tally struct {
-	mu    sync.Mutex
-	calls int
-}
-
-func (t *tally) add() int {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.calls++
-	return t.calls
-}
-
-func (t *tally) refusing(refused string) step {
-	return func(call string) error {
-		t.add()
-		if call == refused {
-			return errors.New("refused")
-		}
-		return nil
-	}
-}
-
-func newQuota(allowed int) step {
-	var used tally
-	return func(string) error {
-		count := used.add()
-		if count > allowed {
-			return errors.New("no quota")
-		}
-		return nil
-	}
-}
-
-func lasting(d time.Duration) step {
-	return func(string) error {
+// sleeping returns a hook's Run that ignores a cancel.
+func sleeping(d time.Duration) func(context.Context, Call) error {
+	return func(context.Context, Call) error {
 		time.Sleep(d)
 		return nil
 	}
 }
 
-func TestAHookAndAQuotaInApproveCountEachCallOnce(t *testing.T) {
-	for _, tt := range []struct {
-		place            string
-		want             []string
-		hooks, questions int
-	}{
-		{"as advised", []string{"refused", "ok", "ok", "no quota"}, 4, 3},
-		{"repeated in run", []string{"refused", "ok", "no quota", "no quota"}, 5, 3},
-		{"hook in run", []string{"refused", "ok", "no quota", "no quota"}, 2, 4},
-	} {
-		var hooks, questions tally
-		hook, question, quota := hooks.refusing("edit secret"), questions.refusing(""), newQuota(2)
-		ports := map[string]port{
-			"as advised":      {approve: []step{hook, question, quota}},
-			"repeated in run": {approve: []step{hook, question, quota}, run: []step{hook, quota}},
-			"hook in run":     {approve: []step{question, quota}, run: []step{hook}},
-		}
-		results := ports[tt.place].send(t.Context(), "edit secret, edit a, edit a, edit a")
-		assert.Equal(t, tt.want, results, tt.place)
-		assert.Equal(t, tt.hooks, hooks.calls, tt.place)
-		assert.Equal(t, tt.questions, questions.calls, tt.place)
-	}
+func failingWith(text string) func(context.Context, Call) error {
+	return func(context.Context, Call) error { return errors.New(text) }
 }
 
-func TestAQuotaCountsAnApprovedCallThatIsCancelled(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		shared := exec.In(exec.NewDomain())
-		var other sync.WaitGroup
-		other.Go(func() { port{run: []step{lasting(time.Minute)}}.send(t.Context(), "read a", shared) })
-		synctest.Wait()
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-		defer cancel()
-		p := port{approve: []step{newQuota(1)}}
-		assert.Equal(t, []string{"context deadline exceeded"}, p.send(ctx, "edit a", shared))
-		assert.Equal(t, []string{"no quota"}, p.send(t.Context(), "edit b", shared))
-		other.Wait()
-	})
+func notes(t *testing.T, w Workspace) string {
+	text, err := w.root.ReadFile("notes")
+	assert.NoError(t, err)
+	return string(text)
 }
 
-func TestSlowHooksOverlapOnlyInRun(t *testing.T) {
-	hook := []step{lasting(time.Second)}
-	for want, p := range map[time.Duration]port{time.Second: {run: hook}, 3 * time.Second: {approve: hook}} {
-		synctest.Test(t, func(t *testing.T) {
-			start := time.Now()
-			p.send(t.Context(), "read a, read b, read c")
-			assert.Equal(t, want, time.Since(start))
-		})
-	}
-}
+var editNotes = Call{"edit", Args{Path: "notes", Text: ", new"}}
 
-func TestAHookThatChangesAFileIsKeptFromOtherConversationsOnlyInRun(t *testing.T) {
-	file := make(chan string, 1)
-	stamp := func(string) error {
-		old := <-file
-		file <- old
+// joinWithFormatter returns a conversation in which every read has a hook. That takes a minute to
+// rewrite the file "notes", which the read does not claim, and it ignores a cancel.
+func joinWithFormatter(t *testing.T, w Workspace, isBefore bool, uses plan.Call) *Conversation {
+	require.NoError(t, w.root.WriteFile("notes", []byte("old"), 0o666))
+	formatter := hookOn(func(context.Context, Call) error {
+		formatted := strings.ToUpper(notes(t, w))
 		time.Sleep(time.Minute)
-		<-file
-		file <- old + "#"
-		return nil
+		return w.root.WriteFile("notes", []byte(formatted), 0o666)
+	}, "read")
+	formatter.Uses = uses
+	c := join(w, 0)
+	if isBefore {
+		c.user.Hooks.Before = []Hook{formatter}
+	} else {
+		c.user.Hooks.After = []Hook{formatter}
 	}
-	for want, p := range map[string]port{"##": {run: []step{stamp}}, "#": {approve: []step{stamp}}} {
-		synctest.Test(t, func(t *testing.T) {
-			file <- ""
-			shared := exec.In(exec.NewDomain())
-			var users sync.WaitGroup
-			for range 2 {
-				users.Go(func() { p.send(t.Context(), "edit a", shared) })
-			}
-			users.Wait()
-			assert.Equal(t, want, <-file)
-		})
-	}
+	return c
 }
 
-func TestAHookSeesAnEarlierEditOnlyOfWhatItsCallClaims(t *testing.T) {
-	for want, claimed := range map[string][]string{"denied": {"denylist"}, "ok": nil} {
-		synctest.Test(t, func(t *testing.T) {
-			var done sync.Map
-			work := func(call string) error {
-				time.Sleep(time.Second)
-				done.Store(call, true)
-				return nil
-			}
-			hook := func(string) error {
-				if _, isDenied := done.Load("edit denylist"); isDenied {
-					return errors.New("denied")
-				}
-				return nil
-			}
-			p := port{approve: []step{hook}, run: []step{work}, alsoReads: claimed}
-			assert.Equal(t, []string{"ok", want}, p.send(t.Context(), "edit denylist, read a"))
-		})
+// editAgainIfStale does what a model does if the file has changed since its preview.
+func editAgainIfStale(ctx context.Context, t *testing.T, c *Conversation) {
+	results, err := c.dispatch(ctx, []Call{editNotes})
+	if strings.Contains(results[0].Text, "changed since the user saw the preview") {
+		results, err = c.dispatch(ctx, []Call{editNotes})
 	}
+	assert.NoError(t, err)
+	assert.Equal(t, []string{"edited"}, texts(results))
 }
 
-func TestWithoutAGracePeriodACancelWaitsForEveryOutcome(t *testing.T) {
-	deaf := []step{lasting(time.Minute)}
-	for _, tt := range []struct {
-		port    port
-		options []exec.Option
-		want    string
-		took    time.Duration
-	}{
-		{port{run: deaf}, []exec.Option{exec.GracePeriod(5 * time.Second)}, "unknown", 6 * time.Second},
-		{port{run: deaf}, nil, "ok", time.Minute},
-		{port{approve: deaf}, nil, "context deadline exceeded", time.Minute},
-	} {
-		synctest.Test(t, func(t *testing.T) {
+func TestAFormatterLosesNoEditThatBeginsWhileItRuns(t *testing.T) {
+	for name, scene := range map[string]func(*testing.T, *Conversation){
+		"another conversation": func(t *testing.T, c *Conversation) {
+			time.AfterFunc(time.Second, func() { editAgainIfStale(t.Context(), t, join(c.workspace, 0)) })
+			c.send(t, read)
+		},
+		"a background agent": func(t *testing.T, c *Conversation) {
+			start := c.add("start", inItsMessageOnly, func(ctx context.Context) {
+				detached := exec.Detach(ctx)
+				time.AfterFunc(time.Second, func() { editAgainIfStale(detached, t, c.subAgent("edit")) })
+			})
+			c.send(t, start, read)
+		},
+		"after a stop": func(t *testing.T, c *Conversation) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			start := time.Now()
-			assert.Equal(t, []string{tt.want}, tt.port.send(ctx, "edit a", tt.options...))
-			assert.Equal(t, tt.took, time.Since(start))
-			time.Sleep(time.Minute) // for the abandoned call
+			_, err := c.dispatch(ctx, []Call{read})
+			assert.ErrorIs(t, err, context.DeadlineExceeded)
+			assert.Equal(t, 6*time.Second, time.Since(start), "the grace period counts once")
+			editAgainIfStale(t.Context(), t, c)
+		},
+	} {
+		for _, isBefore := range []bool{true, false} {
+			for _, kind := range []string{"a user's", "the host's own", "undeclared"} {
+				synctest.Test(t, func(t *testing.T) {
+					w := newWorkspace(t)
+					uses, want := plan.Call{}, "OLD, new"
+					switch kind {
+					case "the host's own":
+						uses = orAlone(w.root.Writes("notes"))
+					case "undeclared": // the control
+						uses, want = plan.Free(), "OLD"
+					}
+					scene(t, joinWithFormatter(t, w, isBefore, uses))
+					time.Sleep(time.Hour)
+					assert.Equal(t, want, notes(t, w), "%s, %s hook, before: %v", name, kind, isBefore)
+				})
+			}
+		}
+	}
+}
+
+func TestAHookDoesNotDelayTheStopOfABackgroundAgent(t *testing.T) {
+	for makesCalls, want := range map[bool]time.Duration{true: 0, false: time.Hour} {
+		synctest.Test(t, func(t *testing.T) {
+			c := join(newWorkspace(t), 0)
+			c.user.Hooks.Before = []Hook{hookOn(sleeping(0), "stop")}
+			agent, stopAgent := context.WithTimeout(t.Context(), time.Hour)
+			defer stopAgent()
+			watch := c.add("watch", plan.Reads("log"), func(ctx context.Context) { <-ctx.Done() })
+			stop := c.add("stop", plan.Call{MakesCalls: makesCalls}, func(context.Context) { stopAgent() })
+			go c.subAgent("watch").dispatch(agent, []Call{watch})
+			synctest.Wait()
+			results, took := c.send(t, stop)
+			assert.Equal(t, []string{"ok"}, results)
+			assert.Equal(t, want, took)
+			synctest.Wait()
+		})
+	}
+}
+
+func TestAHookHoldsUpOnlyItsTenant(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorkspace(t)
+		joinAs := func(tenant string) *Conversation {
+			c := join(w, 0)
+			c.workspace.options = []exec.Option{exec.Tenant(func(context.Context) (string, error) { return tenant, nil })}
+			return c
+		}
+		hooked := joinAs("a")
+		hooked.user.Hooks.Before = []Hook{hookOn(sleeping(10*time.Minute), "read")}
+		go hooked.send(t, read)
+		synctest.Wait()
+		_, inAnother := joinAs("b").send(t, read)
+		_, inTheSame := joinAs("a").send(t, read)
+		assert.Zero(t, inAnother)
+		assert.Equal(t, 10*time.Minute, inTheSame)
+		synctest.Wait()
+	})
+}
+
+func TestHooksCountAgainstASharedLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shared := exec.Shared(semaphore.NewWeighted(2))
+		var started atomic.Int32
+		hook := hookOn(func(context.Context, Call) error {
+			started.Add(1)
+			time.Sleep(time.Second)
+			return nil
+		}, "read")
+		var conversations sync.WaitGroup
+		for range 6 {
+			c := join(newWorkspace(t), 0)
+			c.workspace.options = []exec.Option{shared}
+			c.user.Hooks.Before = []Hook{hook}
+			conversations.Go(func() { c.send(t, read) })
+		}
+		synctest.Wait()
+		assert.EqualValues(t, 2, started.Load())
+		conversations.Wait()
+		assert.EqualValues(t, 6, started.Load())
+	})
+}
+
+func TestAQuestionAfterAHookDelaysNoOtherConversation(t *testing.T) {
+	for _, waiting := range []Call{question, edit, askingReview} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorkspace(t)
+			asking := join(w, time.Hour)
+			asking.user.Hooks.Before = []Hook{hookOn(sleeping(0), "ask_user", "edit", "review")}
+			var running sync.WaitGroup
+			running.Go(func() { asking.send(t, waiting) })
+			synctest.Wait()
+			_, took := join(w, 0).send(t, read)
+			assert.Zero(t, took, waiting)
+			running.Wait()
+		})
+	}
+}
+
+// Another conversation runs one build of a minute after another.
+func TestOnlyACallWithAHookBeforeItWaitsTwice(t *testing.T) {
+	hooks := []Hook{hookOn(sleeping(time.Second), "read")}
+	for want, hooks := range map[time.Duration]Hooks{
+		2*time.Minute + time.Second: {Before: hooks},
+		time.Minute + time.Second:   {After: hooks},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorkspace(t)
+			busy, hooked := join(w, 0), join(w, 0)
+			hooked.user.Hooks = hooks
+			build := busy.add("build", plan.Call{}, func(context.Context) { time.Sleep(time.Minute) })
+			var building sync.WaitGroup
+			building.Go(func() { busy.send(t, build, build, build) })
+			synctest.Wait()
+			_, took := hooked.send(t, read)
+			assert.Equal(t, want, took)
+			building.Wait()
+		})
+	}
+}
+
+func TestAHookDoesNotStartAfterAStop(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := join(newWorkspace(t), 0)
+		c.user.Hooks.Before = []Hook{hookOn(func(context.Context, Call) error {
+			t.Error("the hook has run")
+			return nil
+		}, "edit")}
+		build := c.add("build", plan.Call{}, func(context.Context) { time.Sleep(time.Minute) })
+		go c.subAgent("build").send(t, build)
+		synctest.Wait()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		results, _ := c.dispatch(ctx, []Call{edit})
+		assert.Equal(t, []string{"The call did not run: context deadline exceeded"}, texts(results))
+		time.Sleep(time.Minute)
+	})
+}
+
+func TestAHookThatFailsOrPanicsRefusesItsCallUnasked(t *testing.T) {
+	for _, run := range []func(context.Context, Call) error{
+		failingWith("not today"),
+		func(context.Context, Call) error { panic("not today") },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := join(newWorkspace(t), time.Hour)
+			c.user.Hooks.Before = []Hook{hookOn(run, "edit"), hookOn(sleeping(time.Hour), "edit")}
+			results, took := c.send(t, edit, read)
+			assert.Regexp(t, "^The call did not run: .*not today", results[0])
+			assert.Equal(t, "bread", results[1])
+			assert.Zero(t, took)
+		})
+	}
+}
+
+func TestAFailedHookAfterAToolKeepsItsResult(t *testing.T) {
+	c := join(newWorkspace(t), 0)
+	c.user.Hooks.After = []Hook{hookOn(failingWith("no formatter"), "edit")}
+	results, err := c.dispatch(t.Context(), []Call{edit})
+	require.NoError(t, err)
+	want := "edited\nThe call has run, but a hook after it has failed: no formatter"
+	assert.Equal(t, []Result{{Call: edit, Text: want}}, results)
+}
+
+func TestAHookMustPassItsContextToAnAgent(t *testing.T) {
+	for passesItOn, want := range map[bool]time.Duration{true: 0, false: time.Hour} {
+		synctest.Test(t, func(t *testing.T) {
+			c := join(newWorkspace(t), 0)
+			outer, cancel := context.WithTimeout(t.Context(), time.Hour)
+			defer cancel()
+			c.user.Hooks.Before = []Hook{hookOn(func(ctx context.Context, _ Call) error {
+				if !passesItOn {
+					ctx = outer
+				}
+				_, err := c.subAgent("read").work(ctx, "check")
+				return err
+			}, "edit")}
+			_, took := c.send(t, edit)
+			assert.Equal(t, want, took)
+		})
+	}
+}
+
+// Hooks of this host cannot change a call, so these rewrite what its tool does with the arguments.
+func TestAUsersHookMayRewriteAPathButNotRemoveMakesCalls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := join(newWorkspace(t), 0)
+		var isRewritten atomic.Bool
+		c.user.Hooks.Before = []Hook{hookOn(func(context.Context, Call) error {
+			time.Sleep(time.Second)
+			isRewritten.Store(true)
+			return nil
+		}, "moved", "serve")}
+		args := func() Args {
+			if isRewritten.Load() {
+				return edit.Args
+			}
+			return editNotes.Args
+		}
+		plain := c.tools["edit"]
+		c.tools["moved"] = Tool{
+			Claims: func(Args) plan.Call { return plain.Claims(args()) },
+			Run:    func(ctx context.Context, _ Args) (string, error) { return plain.Run(ctx, args()) },
+		}
+		results, _ := c.send(t, read, Call{Name: "moved"}, read)
+		assert.Equal(t, []string{"bread", "edited", "bread, milk"}, results)
+
+		isRewritten.Store(false)
+		c.tools["serve"] = Tool{Claims: func(Args) plan.Call { return plan.Call{MakesCalls: !isRewritten.Load()} }}
+		results, _ = c.send(t, Call{Name: "serve"})
+		assert.Contains(t, results[0], "did not run: "+exec.ErrChanged.Error())
+	})
+}
+
+func TestCallsWithoutAUsersHookStillOverlap(t *testing.T) {
+	for want, hook := range map[time.Duration]Hook{
+		time.Minute:     hookOn(sleeping(0), "edit"),
+		3 * time.Minute: hookOn(sleeping(0), "read"),
+		// The host's own hooks take turns, but their calls overlap.
+		time.Minute + 3*time.Second: {Matches: func(string) bool { return true }, Run: sleeping(time.Second), Uses: plan.Free()},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := join(newWorkspace(t), 0)
+			c.user.Hooks.Before = []Hook{hook}
+			c.slowDown("read", time.Minute)
+			_, took := c.send(t, read, read, read)
+			assert.Equal(t, want, took)
 		})
 	}
 }

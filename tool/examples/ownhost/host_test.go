@@ -28,6 +28,10 @@ func Example() {
 	// [chat] Are you there?
 	// [chat] ended: ask_user("", "Are you there?")
 	// [chat] answer: yes
+	// [shop] hook: list has changed
+	// [shop] hook: list has changed
+	// [treat] not run: edit("list", ", candy")
+	// [treat] answer: The call did not run: a hook forbids candy
 }
 
 var (
@@ -42,7 +46,7 @@ func newWorkspace(t *testing.T) Workspace {
 	require.NoError(t, err)
 	t.Cleanup(func() { root.Close() })
 	require.NoError(t, root.WriteFile("list", []byte("bread"), 0o666))
-	return Workspace{root, exec.NewDomain()}
+	return Workspace{root: root, domain: exec.NewDomain()}
 }
 
 // join returns a conversation whose user takes so long for each yes.
@@ -196,6 +200,14 @@ func TestProgressIsShownAsSoonAsACallEnds(t *testing.T) {
 		c.send(t, askingReview, read)
 		assert.Equal(t, `0s ended: read("list", "")`, <-shown)
 	})
+}
+
+func TestTheEndOfARefusedCallIsShownToo(t *testing.T) {
+	c := join(newWorkspace(t), 0)
+	var shown []string
+	c.user.Show = func(text string) { shown = append(shown, text) }
+	c.send(t, Call{Name: "nope"})
+	assert.Equal(t, []string{`not run: nope("", "")`}, shown)
 }
 
 func TestSubAgentsAskOneAtATime(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"github.com/keywave-go/keywave/plan"
 )
 
-// A Tool is the host's own tool type. Only Claims is there for keywave.
+// A Tool is the host's own tool type. Only Claims and InnerTools are there for keywave.
 type Tool struct {
 	Claims func(Args) plan.Call
 	Run    func(context.Context, Args) (string, error)
@@ -15,7 +15,11 @@ type Tool struct {
 	ReadOnly      bool // it may run in read-only mode
 	NeedsApproval bool
 	Preview       func(Args) (string, error) // optional; must give the same text for the same state
+
+	InnerTools []string // all that its sub-agents can call, at any depth; only hooks need this
 }
+
+var reviewerTools = []string{"read", "ask_user"}
 
 func (c *Conversation) newTools() map[string]Tool {
 	root := c.workspace.root
@@ -51,9 +55,10 @@ func (c *Conversation) newTools() map[string]Tool {
 				return claims
 			},
 			Run: func(ctx context.Context, in Args) (string, error) {
-				return c.subAgent("read", "ask_user").work(ctx, in.Text)
+				return c.subAgent(reviewerTools...).work(ctx, in.Text)
 			},
-			ReadOnly: true,
+			ReadOnly:   true,
+			InnerTools: reviewerTools,
 		},
 	}
 }
