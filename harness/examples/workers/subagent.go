@@ -20,36 +20,39 @@ type task struct {
 
 // subAgents returns the tools that start a worker and a reviewer.
 func (h *host) subAgents() ([]*tool.Tool, error) {
-	work, workErr := tool.New(tool.Spec[task, string]{
+	work, workErr := tool.New(tool.Spec[task, report]{
 		Name:        "work",
 		Description: "Let another agent change the files in one folder.",
 		MakesCalls:  true,
 		Classify:    func(in task) (plan.Call, error) { return h.root.Writes(in.Folder) },
 		Run:         h.runAgent,
+		Render:      renderReport,
+		Failed:      report.hasRefusals,
 	})
-	review, reviewErr := tool.New(tool.Spec[task, string]{
+	review, reviewErr := tool.New(tool.Spec[task, report]{
 		Name:        "review",
 		Description: "Let another agent review a folder. It can read all files, and change none.",
 		ReadOnly:    true, // or SkipDependents would skip later edits after a failed review
 		MakesCalls:  true,
 		Classify:    func(task) (plan.Call, error) { return h.root.Reads(".") },
 		Run:         h.runAgent,
+		Render:      renderReport,
 	})
 	return []*tool.Tool{work, review}, errors.Join(workErr, reviewErr)
 }
 
 // runAgent is the Run of both tools.
-func (h *host) runAgent(ctx context.Context, in task) (string, error) {
+func (h *host) runAgent(ctx context.Context, in task) (report, error) {
 	call := tool.InvocationOf(ctx)
 	if call == nil {
-		return "", errors.New("a detached sub-agent cannot be confined: pass the context of its call")
+		return report{}, errors.New("a detached sub-agent cannot be confined: pass the context of its call")
 	}
 	if call.Class.Exclusive() { // Classify has found no key for the folder
-		return "", fmt.Errorf("%q is not a folder in the workspace: use a path such as src, or . for all", in.Folder)
+		return report{}, fmt.Errorf("%q is not a folder in the workspace: use a path such as src, or . for all", in.Folder)
 	}
 	tools, err := h.newTools() // its own, because they remember what one agent has read
 	if err != nil {
-		return "", err
+		return report{}, err
 	}
 	log := session.OpenMemory()
 	defer log.Close()
@@ -60,16 +63,17 @@ func (h *host) runAgent(ctx context.Context, in task) (string, error) {
 		MaxSteps: 30,         // nor is this
 	})
 	if err != nil {
-		return "", err
+		return report{}, err
 	}
 	answer, err := agent.Ask(ctx, fmt.Sprintf("Your folder is %q. Paths begin at the workspace.\n%s", in.Folder, in.Text))
+	refusals := describeRefusals(log)
 	if err != nil {
-		return "", fmt.Errorf("the sub-agent has not finished, so check what it has done: %w", err)
+		return report{}, fmt.Errorf("the sub-agent has not finished, so check what it has done: %w%s", err, refusals)
 	}
 	if strings.TrimSpace(answer) == "" {
-		return "", errors.New("the sub-agent has stopped without an answer, so check what it has done")
+		return report{}, errors.New("the sub-agent has stopped without an answer, so check what it has done" + refusals)
 	}
-	return answer, nil
+	return report{answer, refusals}, nil
 }
 
 // confined returns a policy that denies the writes of a sub-agent outside its claims, and leaves

@@ -373,10 +373,10 @@ func TestACancelEndsTheWaitForAnotherAgentsQuestion(t *testing.T) {
 
 func TestADetachedWorkerIsRefused(t *testing.T) {
 	inProject(t, func(t *testing.T, p *project) {
-		work, err := tool.New(tool.Spec[task, string]{
+		work, err := tool.New(tool.Spec[task, report]{
 			Name: "work", MakesCalls: true,
 			Classify: func(in task) (plan.Call, error) { return p.root.Writes(in.Folder) },
-			Run:      func(ctx context.Context, in task) (string, error) { return p.runAgent(exec.Detach(ctx), in) },
+			Run:      func(ctx context.Context, in task) (report, error) { return p.runAgent(exec.Detach(ctx), in) },
 		})
 		require.NoError(t, err)
 		tools, err := p.newTools(work)
