@@ -34,13 +34,12 @@ func (s *saved) add(c *conversation, o *savedObject, value []byte) {
 		c.entries = append(c.entries, savedEntry{role: "tool"})
 	case o.Role == "":
 		c.calls, c.callsLine = append(c.calls, value), s.line
+		s.taken++
 	case o.isOfModel() && len(c.calls) > 0 && !callLike.Match(value): // a text between calls
 	case o.isOfModel():
 		s.endMessage(c)
-		message := s.parse(o.asResponse(value), s.line)
+		message := s.message(o, value)
 		c.entries = append(c.entries, savedEntry{role: "assistant", message: message})
-	case o.Role != "user" && o.Role != "tool" && ownCalls.Match(value): // such as "ai"
-		s.skip(errForm)
 	case o.Role == "user" && o.text() != "":
 		s.endMessage(c)
 		c.entries = append(c.entries, savedEntry{role: "user", text: o.text()})

@@ -31,6 +31,7 @@ type saved struct {
 
 	found     bool // it has a response or an entry of a conversation
 	hasCalls  bool // one of those has calls
+	taken     int  // how many messages with calls, and items, were read
 	unread    int
 	problem   string // of the first one that is not read
 	ambiguous error
@@ -88,6 +89,8 @@ func (s *saved) read(line int, record []byte) {
 	s.line = line
 	var o savedObject
 	decode(record, &o)
+	before := s.accounted()
+	defer s.skipOwnCalls(&o, record, before)
 	if o.isEntry() && o.StopReason == nil {
 		s.add(&s.loose, &o, record)
 		s.found = true
@@ -97,7 +100,7 @@ func (s *saved) read(line int, record []byte) {
 	found := s.search(record, 0)
 	s.pair(lists, responses)
 	s.found = s.found || found
-	if !found && callLike.Match(record) {
+	if !found && s.accounted() == before && callLike.Match(record) {
 		s.skip(errForm)
 	}
 }
@@ -145,7 +148,7 @@ func (s *saved) searchObject(value []byte, depth int) (found bool) {
 		return true
 	}
 	if o.isResponse() || o.isEntry() && o.Role != "" {
-		m := s.parse(o.asResponse(value), s.line)
+		m := s.message(&o, value)
 		if m != nil {
 			s.responses = append(s.responses, m)
 		}
@@ -169,27 +172,20 @@ func (s *saved) searchObject(value []byte, depth int) (found bool) {
 
 func (s *saved) searchList(value []byte, depth int) (found bool) {
 	c := new(conversation)
-	passedOver := 0
 	for _, element := range elements(value) {
 		var o savedObject
 		decode(element, &o)
+		before := s.accounted()
 		if o.isEntry() {
 			s.add(c, &o, element)
 			found = true
-			continue
+		} else {
+			inElement := s.search(element, depth+1)
+			found = found || inElement
 		}
-		inElement := s.search(element, depth+1)
-		found = found || inElement
-		if !inElement && ownCalls.Match(element) {
-			passedOver++
-		}
+		s.skipOwnCalls(&o, element, before)
 	}
 	s.end(c)
-	if found { // otherwise the whole list counts as one, where it stands
-		for range passedOver {
-			s.skip(errForm)
-		}
-	}
 	return found
 }
 
@@ -229,6 +225,15 @@ func (o *savedObject) asResponse(value []byte) []byte {
 	return fmt.Appendf(nil, `{"candidates":[{"content":%s}]}`, value)
 }
 
+// message is parse for a response, or for an entry that is a whole message.
+func (s *saved) message(o *savedObject, value []byte) *Message {
+	m := s.parse(o.asResponse(value), s.line)
+	if m != nil {
+		s.taken++
+	}
+	return m
+}
+
 // parse returns the message in a response, or nil if it has no calls or cannot be read.
 func (s *saved) parse(response []byte, line int) *Message {
 	if response == nil {
@@ -251,7 +256,7 @@ func (s *saved) parse(response []byte, line int) *Message {
 }
 
 func mayHaveCalls(response []byte) bool {
-	return callLike.Match(response) || otherCall.Match(response)
+	return callLike.Match(response) || otherCall.Match(response) || ownCalls.Match(response)
 }
 
 // oneSpelling returns the same text for all copies of some arguments, which SDKs encode again.

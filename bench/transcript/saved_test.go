@@ -227,26 +227,32 @@ func TestToolCallsAloneMakeNoLogOfGemini(t *testing.T) {
 func TestAHostsOwnMessageAmongReadableOnesIsUnreadIfItHasCalls(t *testing.T) {
 	const calls = `[{"ID": "x", "Name": "ship", "Arguments": "{}"}]`
 	for message, unread := range map[string]int{
-		`{"Role": "assistant", "Content": "", "ToolCalls": ` + calls + `}`:               1,
-		`{"role": "assistant", "content": "", "TOOLCALLS": ` + calls + `}`:               1,
-		`{"Role": "assistant", "ToolCalls": ` + calls + `}`:                              1,
-		`{"role": "assistant", "toolCalls": ` + calls + `}`:                              1,
-		`{"Role": "ai", "Content": "", "ToolCalls": ` + calls + `}`:                      1,
-		`{"Role": 2, "Content": "", "ToolCalls": ` + calls + `}`:                         1,
-		`{"Choices": [{"Content": "", "ToolCalls": ` + calls + `}]}`:                     1,
-		`[{"ToolCalls": ` + calls + `}]`:                                                 1,
-		`{"Role": "assistant", "Content": "", "ToolCalls": "[\n {\"Name\": \"ship\"}]"}`: 1,
-		`{"Role": "assistant", "Content": "", "ToolCalls": {"x": {"Name": "ship"}}}`:     1,
+		`{"Role": "assistant", "Content": "", "ToolCalls": ` + calls + `}`:                                1,
+		`{"role": "assistant", "content": "", "TOOLCALLS": ` + calls + `}`:                                1,
+		`{"Role": "assistant", "ToolCalls": ` + calls + `}`:                                               1,
+		`{"role": "assistant", "toolCalls": ` + calls + `}`:                                               1,
+		`{"Role": "ai", "Content": "", "ToolCalls": ` + calls + `}`:                                       1,
+		`{"Role": 2, "Content": "", "ToolCalls": ` + calls + `}`:                                          1,
+		`{"Choices": [{"Content": "", "ToolCalls": ` + calls + `}]}`:                                      1,
+		`{"Message": {"Role": "Assistant", "Content": "", "ToolCalls": ` + calls + `}}`:                   1,
+		`{"Request": ` + request(says("user", "Hi.")) + `, "Response": {"ToolCalls": ` + calls + `}}`:     1,
+		`{"Role": "model", "Parts": [], "ToolCalls": ` + calls + `}`:                                      1,
+		`{"Role": "ai", "Content": "", "ToolCalls": {"String": "[{\"Name\": \"ship\"}]", "Valid": true}}`: 1,
+		`[{"toolCalls": ` + calls + `}]`:                                                                  1,
+		`{"Role": "assistant", "Content": "", "ToolCalls": "[\n {\"Name\": \"ship\"}]"}`:                  1,
+		`{"Role": "assistant", "Content": "", "ToolCalls": {"x": {"Name": "ship"}}}`:                      1,
 
-		`{"Role": "assistant", "Content": "done", "ToolCalls": null}`:                             0,
-		`{"Role": "assistant", "Content": "done", "ToolCalls": [ ], "ToolCallID": ""}`:            0,
-		`{"Role": "assistant", "Content": "done", "ToolCalls": "[]"}`:                             0,
-		`{"Role": "assistant", "Content": "done", "ToolCalls": {"ship": 2}}`:                      0,
-		`{"Role": "assistant", "Content": "Write {\"ToolCalls\": [{\"ID\": 1}]} there"}`:          0,
-		`{"Role": "ai", "Content": "done", "ToolCalls": null}`:                                    0,
-		`{"Role": "tool", "Content": "ok", "ToolCalls": ` + calls + `}`:                           0,
-		`{"Role": "user", "Content": "", "ToolCalls": ` + calls + `}`:                             0,
-		`{"ToolCalls": ` + calls + `, "Response": ` + completion(says("assistant", "done")) + `}`: 0,
+		`{"Role": "assistant", "Content": "done", "ToolCalls": null}`:                           0,
+		`{"Role": "assistant", "Content": "done", "ToolCalls": [ ], "ToolCallID": ""}`:          0,
+		`{"Role": "assistant", "Content": "done", "ToolCalls": "[]"}`:                           0,
+		`{"Role": "assistant", "Content": "done", "ToolCalls": {"ship": 2}}`:                    0,
+		`{"Role": "assistant", "Content": "Write {\"ToolCalls\": [{\"ID\": 1}]} there"}`:        0,
+		`{"Role": "ai", "Content": "done", "ToolCalls": null}`:                                  0,
+		`{"Role": "tool", "Content": "ok", "ToolCalls": ` + calls + `}`:                         0,
+		`{"Role": "user", "Content": "", "ToolCalls": ` + calls + `}`:                           0,
+		`{"Role": "ToolResult", "Content": "ok", "ToolCalls": ` + calls + `}`:                   0,
+		`{"Role": "assistant", "Content": "done", "ToolCalls": {"String": "", "Valid": false}}`: 0,
+		`{"ToolCalls": {"ship": {"Count": 3}}}`:                                                 0,
 	} {
 		for _, content := range []string{
 			lines(message, chat.ask("a")),
@@ -261,6 +267,32 @@ func TestAHostsOwnMessageAmongReadableOnesIsUnreadIfItHasCalls(t *testing.T) {
 			assert.Len(t, log.Problems, unread, content)
 		}
 	}
+}
+
+func TestAHostsOwnMessageChangesNothingAroundIt(t *testing.T) {
+	const calls = `"ToolCalls": [{"ID": "x", "Name": "ship"}]`
+	const own = `{"Role": "ai", "Content": "", ` + calls + `}`
+	const ofAgent = `{"type": "assistant", "uuid": "u", "message": {"id": "m", "content": [` +
+		`{"type": "tool_use", "id": "a", "name": "Read", "input": {}}]}}`
+	for _, tt := range []struct {
+		content          string
+		messages, unread int
+	}{
+		{lines(chat.ask("a"), own, chat.ask("b"), chat.results), 2, 1},
+		{lines(items.call, own, items.call, items.results), 2, 1},
+		{`{` + calls + `, "input": ` + list(items.step("a")) + `}`, 1, 0},
+		{lines(ofAgent, own), 1, 1},
+		{lines(ofAgent, `{"Role": "tool", `+calls+`}`, `{"ToolCalls": null}`), 1, 0},
+	} {
+		log, err := transcript.Read(saveAs(t, tt.content))
+		require.NoError(t, err, tt.content)
+		assert.Len(t, log.Messages, tt.messages, tt.content)
+		assert.Equal(t, tt.unread, log.Unread, tt.content)
+	}
+
+	log, err := transcript.Read(saveAs(t, lines(chat.ask("a"), `{"Role": "assistant", "Content": "", `+calls+`}`)))
+	require.NoError(t, err)
+	assert.Contains(t, lines(log.Problems...), `line 2: parse calls: its calls are under "toolCalls"`)
 }
 
 // BenchmarkSaved reports how many times as long 10,000 messages take as 1,000. Linear is 10.

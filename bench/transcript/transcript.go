@@ -181,12 +181,7 @@ func (e *record) hasAgentsMessage() bool {
 // callLike finds what looks like a call, whoever has written the log: {"type": "tool-use"}, {"tool_calls": …}.
 // A number under such a name is only a count or a score.
 var callLike = regexp.MustCompile(`"type"\s*:\s*"(tool|function)[-_/]?([uU]se|[cC]alls?)"|` +
-	`"(tool|function)[-_]?([uU]se|[cC]alls?|Request)"\s*:\s*[^\s\d-]|` + ownCalls.String())
-
-// ownCalls finds calls under "toolCalls" in any letter case, as a host's own type has them: a list,
-// which can be within a string, or an object. A Go host also writes that member in messages without
-// calls, so it must not be empty.
-var ownCalls = regexp.MustCompile(`"(?i:toolCalls)"\s*:\s*("?\[(\s|\\[nrt])*\{|\{\s*"[^"]*"\s*:\s*["{])`)
+	`"(tool|function)[-_]?([uU]se|[cC]alls?|Request)"\s*:\s*[^\s\d-]`)
 
 // foreignCall also finds the calls of frameworks and traces, whose JSON can be within a string. It is
 // only for files from which nothing was read: in an agent's log, results and prompts would match too.
@@ -207,7 +202,11 @@ func (r *reader) read(data []byte) {
 		return
 	}
 	r.dispatch(&e)
-	if !r.found && callLike.Match(data) {
+	if r.found {
+		return
+	}
+	hasOwnCalls := e.ToolCalls != nil && !roleWithoutCalls.MatchString(e.Role) && ownCalls.Match(data)
+	if hasOwnCalls || callLike.Match(data) {
 		r.log.Unread++
 	}
 }
