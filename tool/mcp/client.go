@@ -77,7 +77,8 @@ func (c *Client) Ready(ctx context.Context) error {
 //
 // Close also ends [Server.CancelWait]. A server with a URL can then still be working on a write when
 // a new Client sends the next one. So before you replace a Client, cancel its calls and wait for
-// them to return.
+// them to return. That helps only if CancelWait is set, and if no grace period, such as that of a
+// program, abandons the calls sooner.
 func (c *Client) Close() {
 	c.close(errors.New("the client is closed"))
 	c.running.Wait()

@@ -51,6 +51,21 @@ func TestACallThatWaitsDuringCloseIsNotSent(t *testing.T) {
 	})
 }
 
+func TestACancelledCallIsNotSent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &script{tools: []any{definition("put")}}
+		_, client, err := start(t, mcp.Server{Name: "s", Transport: s.transport, CancelWait: time.Minute})
+		require.NoError(t, err)
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		begin := time.Now()
+		_, err = client.Call(ctx, sdk.CallToolParams{Name: "s__put"}, nil)
+		assert.ErrorIs(t, err, context.Canceled)
+		assert.Zero(t, time.Since(begin), "there is no outcome to wait for")
+		assert.NotContains(t, s.methods(), "tools/call put")
+	})
+}
+
 // This follows the doc of Close.
 func TestWritesStayApartIfAClientIsClosedAfterItsCalls(t *testing.T) {
 	for waits, want := range map[bool]time.Duration{true: 10 * time.Second, false: time.Second} {
@@ -87,7 +102,7 @@ func TestWritesStayApartIfAClientIsClosedAfterItsCalls(t *testing.T) {
 			<-began
 			_, err = tool.Run(t.Context(), newTools, put, domain)
 			require.NoError(t, err)
-			assert.Equal(t, want, <-began)
+			assert.Equal(t, want, <-began, "it waits for the calls: %v", waits)
 		})
 	}
 }

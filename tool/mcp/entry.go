@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"os"
 	"regexp"
 	"slices"
@@ -71,22 +70,13 @@ func (e *entry) read(data jsontext.Value) (on bool) {
 	e.readEnv()
 	e.readAddress()
 	e.readTools()
-	s.Timeout = e.duration("tool_timeout_sec", time.Second)
+	s.Timeout = timeoutOf(take[float64](e, "tool_timeout_sec"), time.Second)
 	if e.dialect == gemini { // other clients count seconds, or mean the start of the server
-		s.Timeout = e.duration("timeout", time.Millisecond)
+		s.Timeout = timeoutOf(take[float64](e, "timeout"), time.Millisecond)
 	}
 	e.fail(cmp.Or(s.declare(take[jsontext.Value](e, "keywave")), s.check()))
 	e.warnOfRest()
 	return true
-}
-
-// duration takes a member that counts units of time. A negative number gives zero.
-func (e *entry) duration(name string, unit time.Duration) time.Duration {
-	nanoseconds := take[float64](e, name) * float64(unit)
-	if nanoseconds >= math.MaxInt64 { // people write a row of nines for "never"
-		return math.MaxInt64
-	}
-	return time.Duration(max(nanoseconds, 0))
 }
 
 func (e *entry) readCommand() {
@@ -244,7 +234,7 @@ func (s *Server) declare(data jsontext.Value) (err error) {
 		return fmt.Errorf("keywave: %w", err)
 	}
 	s.TrustHints, s.Isolated, s.Scope = member.TrustHints, member.Isolated, member.Scope
-	if s.Timeout, err = time.ParseDuration(cmp.Or(member.Timeout, s.Timeout.String())); err != nil {
+	if s.Timeout, err = parseTimeout(cmp.Or(member.Timeout, s.Timeout.String())); err != nil {
 		return fmt.Errorf("keywave: %w", err)
 	}
 	if member.CancelWait != "" {

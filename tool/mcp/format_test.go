@@ -172,6 +172,17 @@ func TestAHugeTimeoutIsAVeryLongTime(t *testing.T) {
 			assert.Equal(t, want, servers[0].Timeout, "%s: %s", form.file, number)
 		}
 	}
+
+	const own = `{"servers": {"s": {"command": "x", "keywave": {"timeout": %q}}}}`
+	for text, want := range map[string]time.Duration{"1h30m": 90 * time.Minute, "9999999999s": longest, "9999999.5h1m": longest} {
+		servers, _, err := mcp.ReadConfigIn(project(t, "mcp.json", fmt.Sprintf(own, text)))
+		require.NoError(t, err, text)
+		assert.Equal(t, want, servers[0].Timeout, text)
+	}
+	for _, text := range []string{"9999999999", "-9999999999s", "99d"} {
+		_, _, err := mcp.ReadConfigIn(project(t, "mcp.json", fmt.Sprintf(own, text)))
+		assert.ErrorContains(t, err, text)
+	}
 }
 
 func TestConfigsThatCannotBeFollowed(t *testing.T) {
