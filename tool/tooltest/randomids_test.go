@@ -5,11 +5,13 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -25,11 +27,11 @@ type guestList struct {
 	rows map[string]guestRow
 }
 
-type guestRow struct{ ID, Name string }
+type guestRow struct{ ID, Invited, Host, Name string }
 
-var newGuestID = regexp.MustCompile(`[A-Z2-7]{26}`)
+var newIDOrTime = regexp.MustCompile(`[A-Z2-7]{26}|at \d+`)
 
-func normalizeGuests(text string) string { return newGuestID.ReplaceAllString(text, "NEW") }
+func normalizeGuests(text string) string { return newIDOrTime.ReplaceAllString(text, "NEW") }
 
 func (g *guestList) asMap() (string, error) {
 	state, err := json.Marshal(g.rows)
@@ -39,9 +41,7 @@ func (g *guestList) asMap() (string, error) {
 // asAdvised follows the report of noise.
 func (g *guestList) asAdvised() (string, error) {
 	rows := slices.SortedFunc(maps.Values(g.rows), func(a, b guestRow) int {
-		byName := cmp.Compare(a.Name, b.Name)
-		byID := cmp.Compare(normalizeGuests(a.ID), normalizeGuests(b.ID))
-		return cmp.Or(byName, byID)
+		return cmp.Compare(normalizeGuests(fmt.Sprint(a)), normalizeGuests(fmt.Sprint(b)))
 	})
 	state, err := json.Marshal(rows)
 	return string(state), err
@@ -50,7 +50,7 @@ func (g *guestList) asAdvised() (string, error) {
 func checkGuests(t testing.TB, digest func(*guestList) (string, error), countClaims plan.Call) {
 	world := tooltest.World[*guestList]{
 		New: func() (*guestList, error) {
-			return &guestList{rows: map[string]guestRow{"J1": {"J1", "a"}}}, nil
+			return &guestList{rows: map[string]guestRow{"J1": {ID: "J1", Name: "a"}}}, nil
 		},
 		Digest:    digest,
 		Normalize: normalizeGuests,
@@ -65,8 +65,10 @@ func checkGuests(t testing.TB, digest func(*guestList) (string, error), countCla
 			Run: func(_ context.Context, in invitation) (string, error) {
 				g.mu.Lock()
 				defer g.mu.Unlock()
-				id := rand.Text()
-				g.rows[id] = guestRow{id, in.Name}
+				id, partner := rand.Text(), rand.Text()
+				now := fmt.Sprint("at ", time.Now().UnixNano())
+				g.rows[id] = guestRow{ID: id, Invited: now, Name: in.Name}
+				g.rows[partner] = guestRow{ID: partner, Invited: now, Host: id, Name: "partner of " + in.Name}
 				return id, nil
 			},
 		})
@@ -87,7 +89,7 @@ func TestTheAdviceOnRowsWithRandomIDsWorks(t *testing.T) {
 	right, wrong := plan.ReadsTree("guests"), plan.Free()
 
 	report := failing.Report(t, func(t testing.TB) { checkGuests(t, (*guestList).asMap, right) })
-	assert.Contains(t, report, "sorted by their other fields and then by their normalized IDs")
+	assert.Contains(t, report, "sorted by their other fields: compare the text of each row after Normalize")
 
 	checkGuests(t, (*guestList).asAdvised, right)
 
