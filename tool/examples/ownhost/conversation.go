@@ -17,7 +17,7 @@ import (
 type Workspace struct {
 	root    *keys.Root
 	domain  exec.Domain   // one for each workspace, because an exclusive call holds up all of it
-	options []exec.Option // any others, such as exec.Tenant or exec.Shared
+	options []exec.Option // for calls and hooks: exec.Tenant or exec.Shared, but not exec.Observe
 }
 
 // A Call is what the model asks for.

@@ -64,6 +64,9 @@ func (c *Conversation) withHookClaims(claims claimsFunc) claimsFunc {
 //
 // A call holds nothing while it is approved. So its hooks take its claims and permits themselves,
 // or they could overwrite the edit of another conversation, or one that follows a stop.
+//
+// The options must not have [exec.Observe]. The observer would be called from two lanes at once, and
+// would take each hook for call 0.
 func (c *Conversation) withHooksBefore(approve approveFunc, claims claimsFunc, options []exec.Option) approveFunc {
 	return func(ctx context.Context, call *pendingCall) error {
 		hooks := matching(c.user.Hooks.Before, call.Name)
@@ -76,8 +79,8 @@ func (c *Conversation) withHooksBefore(approve approveFunc, claims claimsFunc, o
 		var refusal error
 		done := func(_ *pendingCall, _ struct{}, err error) { refusal = err }
 		err := exec.Each(ctx, []*pendingCall{call}, claims, body, done, options...)
-		if err != nil || refusal != nil {
-			return cmp.Or(err, refusal)
+		if refusal != nil {
+			return cmp.Or(err, refusal) // after a stop, err says so
 		}
 		return approve(ctx, call)
 	}
@@ -85,6 +88,9 @@ func (c *Conversation) withHooksBefore(approve approveFunc, claims claimsFunc, o
 
 func runUntilRefused(ctx context.Context, hooks []Hook, call Call) error {
 	for _, hook := range hooks {
+		if ctx.Err() != nil { // the previous hook has ignored a stop
+			return context.Cause(ctx)
+		}
 		if err := hook.Run(ctx, call); err != nil {
 			return err
 		}

@@ -191,7 +191,7 @@ func serially(ctx context.Context, p *playback, calls []Call) (results []Result)
 
 func runSerially(ctx context.Context, p *playback, call Call) (text string, err error) {
 	if err := approveSerially(ctx, p, call); err != nil {
-		return "", fmt.Errorf("The call did not run: %w", err) //lint:ignore ST1005 as the model reads it
+		return "", fmt.Errorf("The call did not run: %w", err)
 	}
 	if inner, isSubAgent := p.scenario.Messages[call.Args.Text]; isSubAgent {
 		text = fmt.Sprint(serially(ctx, p, inner))
@@ -251,7 +251,7 @@ func withHooksInRun(ctx context.Context, p *playback, calls []Call) []Result {
 		run := tool.Run
 		tool.Run = func(ctx context.Context, in Args) (string, error) {
 			if err := runUntilRefused(ctx, matching(before, name), Call{name, in}); err != nil {
-				return "", fmt.Errorf("The call did not run: %w", err) //lint:ignore ST1005 as the model reads it
+				return "", fmt.Errorf("The call did not run: %w", err)
 			}
 			return run(ctx, in)
 		}

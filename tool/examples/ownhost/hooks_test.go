@@ -233,6 +233,19 @@ func TestAHookDoesNotStartAfterAStop(t *testing.T) {
 	})
 }
 
+func TestAStopDuringAHookSkipsTheNextOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, start := join(newWorkspace(t), 0), time.Now()
+		slow := hookOn(sleeping(2*time.Second), "edit")
+		c.user.Hooks.Before = []Hook{slow, slow}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		results, _ := c.dispatch(ctx, []Call{edit})
+		assert.Equal(t, []string{"The call did not run: context deadline exceeded"}, texts(results))
+		assert.Equal(t, 2*time.Second, time.Since(start))
+	})
+}
+
 func TestAHookThatFailsOrPanicsRefusesItsCallUnasked(t *testing.T) {
 	for _, run := range []func(context.Context, Call) error{
 		failingWith("not today"),
@@ -256,6 +269,17 @@ func TestAFailedHookAfterAToolKeepsItsResult(t *testing.T) {
 	require.NoError(t, err)
 	want := "edited\nThe call has run, but a hook after it has failed: no formatter"
 	assert.Equal(t, []Result{{Call: edit, Text: want}}, results)
+}
+
+func TestNoHookFollowsAFailedTool(t *testing.T) {
+	c := join(newWorkspace(t), 0)
+	c.user.Hooks.After = []Hook{hookOn(func(context.Context, Call) error {
+		t.Error("the hook has run")
+		return nil
+	}, "read")}
+	results, err := c.dispatch(t.Context(), []Call{{"read", Args{Path: "missing"}}})
+	require.NoError(t, err)
+	assert.True(t, results[0].Failed)
 }
 
 func TestAHookMustPassItsContextToAnAgent(t *testing.T) {

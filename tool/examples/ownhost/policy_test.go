@@ -105,14 +105,14 @@ func TestAHookAndAQuotaInApproveCountEachCallOnce(t *testing.T) {
 		want             []string
 		hooks, questions int
 	}{
-		{"as advised", []string{"refused", "ok", "ok", "no quota"}, 4, 3},
+		{"in approve", []string{"refused", "ok", "ok", "no quota"}, 4, 3},
 		{"repeated in run", []string{"refused", "ok", "no quota", "no quota"}, 5, 3},
 		{"hook in run", []string{"refused", "ok", "no quota", "no quota"}, 2, 4},
 	} {
 		var hooks, questions tally
 		hook, question, quota := hooks.refusing("edit secret"), questions.refusing(""), newQuota(2)
 		ports := map[string]port{
-			"as advised":      {approve: []step{hook, question, quota}},
+			"in approve":      {approve: []step{hook, question, quota}},
 			"repeated in run": {approve: []step{hook, question, quota}, run: []step{hook, quota}},
 			"hook in run":     {approve: []step{question, quota}, run: []step{hook}},
 		}
