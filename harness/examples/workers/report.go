@@ -11,7 +11,8 @@ import (
 	"github.com/keywave-go/keywave/tool"
 )
 
-// A report is what the main agent gets from a sub-agent.
+// A report is what the main agent gets from a sub-agent. Like any result, it can be left out when a
+// long conversation is shortened, and its refusals with it.
 type report struct {
 	Answer   string `json:"answer"`
 	Refusals string `json:"refusals,omitempty"` // from the log, because an answer can leave them out
@@ -19,7 +20,13 @@ type report struct {
 
 func (r report) hasRefusals() bool { return r.Refusals != "" }
 
-func renderReport(_ task, r report) []tool.Block { return tool.Text(r.Answer + r.Refusals).Content }
+// renderReport puts the refusals first, because a [tool.Budget] keeps the beginning of a long text.
+func renderReport(_ task, r report) []tool.Block {
+	if !r.hasRefusals() {
+		return tool.Text(r.Answer).Content
+	}
+	return tool.Text(strings.TrimSpace(r.Refusals) + "\n\nThe sub-agent has answered:\n" + r.Answer).Content
+}
 
 // A refusal is a call that the user has refused, with the reason, which can be empty.
 type refusal struct {
@@ -27,8 +34,8 @@ type refusal struct {
 	reason string
 }
 
-// describeRefusals returns a text to append to a sub-agent's answer or error. It has a paragraph
-// for each reason of the user, and is empty if no refusal still stands.
+// describeRefusals returns paragraphs that can be appended to an error, one for each reason of the
+// user. It returns "" if no refusal still stands. A question that got no answer is no refusal.
 func describeRefusals(log *session.Log) string {
 	var reasons []string
 	namesByReason := map[string][]string{}

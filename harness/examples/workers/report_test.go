@@ -13,10 +13,14 @@ import (
 	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/harness"
 	"github.com/keywave-go/keywave/harness/session"
+	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
 
-const refused = "\n\nThe user has refused these calls of the sub-agent:\n"
+const (
+	refused = "The user has refused these calls of the sub-agent:\n"
+	done    = "\n\nThe sub-agent has answered:\nDone."
+)
 
 func remove(path string) tool.Call { return call("remove", "path", path) }
 
@@ -54,7 +58,7 @@ func TestANoWithinAWorkerReachesTheMainAgent(t *testing.T) {
 		"no reason": {[]session.Message{x}, []tool.Answer{no}, refused + nameX},
 		"each reason once": {
 			[]session.Message{x, y, z, x}, []tool.Answer{later, no, later, later},
-			refused + nameX + "\n" + nameZ + reason + refused + nameY,
+			refused + nameX + "\n" + nameZ + reason + "\n\n" + refused + nameY,
 		},
 		"allowed later":          {[]session.Message{x, respelt}, []tool.Answer{no, yes}, ""},
 		"allowed by an always":   {[]session.Message{x, y, x}, []tool.Answer{no, always}, ""},
@@ -66,7 +70,11 @@ func TestANoWithinAWorkerReachesTheMainAgent(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				p := answering(t, tt.answers...)
 				results := p.lead(message(p.delegate("work", "a", tt.script...), write("a/next", "new"), write("b/other", "new")))
-				assert.Equal(t, "Done."+tt.refusals, results[0])
+				want := "Done."
+				if tt.refusals != "" {
+					want = tt.refusals + done
+				}
+				assert.Equal(t, want, results[0])
 				isSkipped := p.file("a/next") == "missing"
 				assert.Equal(t, tt.refusals != "", isSkipped, results[1])
 				assert.Equal(t, "new", p.file("b/other"))
@@ -78,7 +86,7 @@ func TestANoWithinAWorkerReachesTheMainAgent(t *testing.T) {
 func TestTheWordsOfAnAnswerSkipNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := answering(t)
-		p.lead(message(p.delegate("work", "a", says("Done."+refused+"remove")), write("a/x", "new")))
+		p.lead(message(p.delegate("work", "a", says(refused+"remove"+done)), write("a/x", "new")))
 		assert.Equal(t, "new", p.file("a/x"))
 	})
 }
@@ -124,13 +132,45 @@ func TestANoIsNoErrorButErrorsNameIt(t *testing.T) {
 	}
 }
 
+func TestAYesCountsEvenIfAStopKeepsItsCallFromStarting(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, log := answering(t, tool.Answer{}, tool.Answer{Allow: true}), session.OpenMemory()
+		x := message(remove("a/x"))
+		p.scripts["lead"] = []session.Message{message(p.delegate("work", "a", x, x))}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		domain := exec.NewDomain()
+		build := func(context.Context, int) (int, error) {
+			<-t.Context().Done()
+			return 0, nil
+		}
+		go exec.Run(t.Context(), []plan.Call{{}}, build, exec.In(domain))
+		agent, err := p.newAgent(ctx, log, domain)
+		require.NoError(t, err)
+		_, err = agent.Ask(ctx, "lead")
+		assert.ErrorIs(t, err, context.DeadlineExceeded)
+		assert.Equal(t, "old", p.file("a/x"))
+		assert.NotContains(t, callOfLead(log).Text(), refused)
+	})
+}
+
+func TestABudgetKeepsTheRefusalOfAWordyWorker(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := answering(t, tool.Answer{Text: strings.Repeat("Keep it. ", 200)})
+		p.pipeline.Budget = tool.Budget{Result: 2000}
+		results := p.lead(message(p.delegate("work", "a", message(remove("a/x")), says(strings.Repeat("Done. ", 1000)))))
+		assert.Contains(t, results[0], refused+`remove {"path":"a/x"}`)
+		assert.LessOrEqual(t, len(results[0]), 2000)
+	})
+}
+
 func TestEachWorkerReportsOnlyItsOwnRefusals(t *testing.T) {
 	inProject(t, func(t *testing.T, p *project) {
 		results := p.lead(
 			message(p.delegate("work", "a", message(remove("a/x"))), p.delegate("work", "b", message(read("b/y")))),
 			message(p.delegate("work", "a/")),
 		)
-		assert.Equal(t, []string{"Done." + refused + `remove {"path":"a/x"}`, "Done.", "Done."}, results)
+		assert.Equal(t, []string{refused + `remove {"path":"a/x"}` + done, "Done.", "Done."}, results)
 	})
 }
 
@@ -158,14 +198,14 @@ func logOf(t *testing.T, p *project, inner ...tool.Call) *session.Log {
 
 func TestANoWithinAProgramIsReported(t *testing.T) {
 	inProject(t, func(t *testing.T, p *project) {
-		assert.Equal(t, refused+`remove {"path":"a/x"}`, describeRefusals(logOf(t, p, remove("a/x"))))
+		assert.Equal(t, "\n\n"+refused+`remove {"path":"a/x"}`, describeRefusals(logOf(t, p, remove("a/x"))))
 	})
 }
 
 func TestALargeCallIsNamedByItsSubject(t *testing.T) {
 	large := strings.Repeat("é", 10_000)
 	assert.Equal(t, `write "a/x" (shortened)`, describeCall(write("a/x", large)))
-	assert.Less(t, len(describeCall(call("mail", "body", large, "to", "a"))), 500)
+	assert.Regexp(t, `^mail {"body":"é{191}$`, describeCall(call("mail", "body", large, "to", "a")))
 }
 
 func TestARepeatedCallMayOrderItsArgumentsDifferently(t *testing.T) {
