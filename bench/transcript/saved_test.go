@@ -283,6 +283,7 @@ func TestAHostsOwnMessageChangesNothingAroundIt(t *testing.T) {
 		{`{` + calls + `, "input": ` + list(items.step("a")) + `}`, 1, 0},
 		{lines(ofAgent, own), 1, 1},
 		{lines(ofAgent, `{"Role": "tool", `+calls+`}`, `{"ToolCalls": null}`), 1, 0},
+		{lines(ofAgent, `{"type": "attachment", "file": {`+calls+`}}`), 1, 0},
 	} {
 		log, err := transcript.Read(saveAs(t, tt.content))
 		require.NoError(t, err, tt.content)
