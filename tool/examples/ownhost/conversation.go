@@ -15,9 +15,8 @@ import (
 
 // A Workspace is a directory that several conversations share.
 type Workspace struct {
-	root    *keys.Root
-	domain  exec.Domain   // one for each workspace, because an exclusive call holds up all of it
-	options []exec.Option // for calls and hooks: exec.Tenant or exec.Shared, but not exec.Observe
+	root   *keys.Root
+	domain exec.Domain // one for each workspace, because an exclusive call holds up all of it
 }
 
 // A Call is what the model asks for.
@@ -58,6 +57,9 @@ type Conversation struct {
 	readOnly  *atomic.Bool        // is shared with the sub-agents, as asking is
 	tools     map[string]Tool
 	history   []Result
+
+	// options apply to calls and hooks: exec.Tenant or exec.Shared, but not exec.Observe.
+	options []exec.Option
 }
 
 func newConversation(w Workspace, model Model, user User) *Conversation {
@@ -101,7 +103,7 @@ func (c *Conversation) subAgent(names ...string) *Conversation {
 	}
 	return &Conversation{
 		workspace: c.workspace, model: c.model, user: c.user,
-		asking: c.asking, readOnly: c.readOnly, tools: tools,
+		asking: c.asking, readOnly: c.readOnly, tools: tools, options: c.options,
 	}
 }
 

@@ -64,7 +64,7 @@ func (c *Conversation) dispatch(ctx context.Context, calls []Call) ([]Result, er
 		results = append(results, Result{Call: call.Call, Text: text, Failed: err != nil})
 	}
 	options := []exec.Option{exec.In(c.workspace.domain), exec.GracePeriod(5 * time.Second)}
-	options = append(options, c.workspace.options...)
+	options = append(options, c.options...)
 
 	// A host without hooks leaves out these three lines.
 	claims = c.withHookClaims(claims)

@@ -139,7 +139,7 @@ func TestAHookHoldsUpOnlyItsTenant(t *testing.T) {
 		w := newWorkspace(t)
 		joinAs := func(tenant string) *Conversation {
 			c := join(w, 0)
-			c.workspace.options = []exec.Option{exec.Tenant(func(context.Context) (string, error) { return tenant, nil })}
+			c.options = []exec.Option{exec.Tenant(func(context.Context) (string, error) { return tenant, nil })}
 			return c
 		}
 		hooked := joinAs("a")
@@ -166,9 +166,9 @@ func TestHooksCountAgainstASharedLimit(t *testing.T) {
 		var conversations sync.WaitGroup
 		for range 6 {
 			c := join(newWorkspace(t), 0)
-			c.workspace.options = []exec.Option{shared}
+			c.options = []exec.Option{shared}
 			c.user.Hooks.Before = []Hook{hook}
-			conversations.Go(func() { c.send(t, read) })
+			conversations.Go(func() { c.subAgent("read").send(t, read) })
 		}
 		synctest.Wait()
 		assert.EqualValues(t, 2, started.Load())
