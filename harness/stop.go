@@ -34,9 +34,10 @@ import (
 // the next task. But if Steer or Note was called after that Ask, the model is told that its message
 // was stopped too.
 //
-// If sessions that are still in use have notes about stops from the host itself, keep the wrapper of
-// the model that answers those notes. Keep the words of its answer too, by which harness/openai
-// recognizes it. It must not answer a note that ends its message, or the model reads the answer twice.
+// Your host may have stored its own notes about stops, and wrapped its model to answer them. Keep
+// that wrapper while such sessions are in use, and keep the words of its answer, by which
+// harness/openai recognizes it. The wrapper must not answer a note that ends its message, or the
+// model reads the answer twice.
 //
 // Use another cause for a shutdown or a timeout, which say nothing about the person's wishes. A
 // model can still return to a stopped task, so require approval for changes that must not follow a

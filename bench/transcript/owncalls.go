@@ -15,11 +15,12 @@ var (
 	roleWithoutCalls = regexp.MustCompile(`(?i)^(user|human|system|tool|function)`)
 )
 
-// accounted grows with each message or item with calls that is read, or counted as unread.
+// accounted returns how many messages and items were read or counted as unread so far. It leaves
+// out the messages without calls.
 func (s *saved) accounted() int { return s.taken + s.unread }
 
 // skipOwnCalls counts a record or an element of a list as unread if it has a host's own calls, and
-// nothing in it was accounted for. before is what accounted has returned before it was read.
+// nothing in it was accounted for. before is the result of accounted before value was read.
 func (s *saved) skipOwnCalls(o *savedObject, value []byte, before int) {
 	isPassedOver := s.accounted() == before && !roleWithoutCalls.MatchString(o.Role)
 	if isPassedOver && ownCalls.Match(value) {
