@@ -31,8 +31,14 @@ type Comparison struct {
 
 // Compare runs messages under an admission and under the rolling pool, at most limit calls at once.
 // All calls of a message are there from its start. Time is virtual, so the result is exact, comes
-// at once, and is the same on every machine. It leaves out the cost of planning. As in package
-// exec, a limit of 1 is serial, whatever the admission.
+// at once, and is the same on every machine. As in package exec, a limit of 1 is serial, whatever
+// the admission.
+//
+// Compare leaves out the cost of planning, and of the look-ups that tools make to find their claims.
+// Slow look-ups can turn a gain into a loss. [Comparison.Rolling] is right even then, because a pool
+// needs none. So time tool.Run with your options on disposable data, and divide by Rolling, as in
+// https://github.com/keywave-go/keywave/blob/main/bench/README.md#your-own-go-tools. Do not take a
+// run with exec.Admit(plan.NewRolling) for the pool, because it makes the look-ups too.
 func Compare(admission func() plan.Admission, limit int, messages ...[]TimedCall) (Comparison, error) {
 	if admission == nil || limit < 1 {
 		return Comparison{}, errors.New("compare: want an admission, and a limit of at least 1")

@@ -41,11 +41,13 @@ type businessKey struct {
 func (c businessCall) exact() plan.Call { return claim(c.Keys) }
 
 // simple claims what any call of the tool can use.
-func (c businessCall) simple() plan.Call {
+func (c businessCall) simple() plan.Call { return claim(c.simpleKeys()) }
+
+func (c businessCall) simpleKeys() []businessKey {
 	if c.Simple == nil {
-		return c.exact()
+		return c.Keys
 	}
-	return claim(c.Simple)
+	return c.Simple
 }
 
 // named claims only what the arguments name, which is too little.
