@@ -2,4 +2,4 @@
 ci: compat
 
 compat:              ## what was released still works: the API of every module, and the command lines
-	.ci/compat 47654ff638d8df9f8a0cd7fd101ddc0974ee8120 $(MODULES)
+	.ci/compat c77fe6941e207c8fa1da101863087ba2fde1e162 $(MODULES)
