@@ -30,16 +30,30 @@ type scenario struct {
 
 type drawnHook struct {
 	Tools  []string
-	Effect string // audit, refuse or format
-	File   string // whose calls it refuses, or which it formats
+	Effect string // audit, refuse, format, reword or redirect
+	File   string // whose calls it refuses, which it formats, or to which it redirects
 	IsOwn  bool   // it says what it uses
 }
 
 var (
 	scenarioFiles = []string{"a", "b", "c"}
 	workerTools   = []string{"read", "edit", "ask_user", "review"}
-	mainTools     = []string{"read", "edit", "edit", "review", "work", "ask_user", "read_only", "unknown"}
+	mainTools     = []string{"review", "read", "edit", "review", "read", "edit", "unknown", "work", "ask_user", "read_only"}
+	hookedTools   = []string{"edit", "ask_user", "read", "unknown", "review", "work", "read_only"}
+	hookEffects   = []string{"format", "redirect", "reword", "refuse", "audit"}
 )
+
+// A call that runs alone hides wrong claims. So each hook matches few tools, and most are the host's.
+func drawnHooks(tools []string) *rapid.Generator[drawnHook] {
+	return rapid.Custom(func(t *rapid.T) drawnHook {
+		return drawnHook{
+			Tools:  rapid.SliceOfN(rapid.SampledFrom(tools), 1, 2).Draw(t, "tools"),
+			Effect: rapid.SampledFrom(hookEffects).Draw(t, "effect"),
+			File:   rapid.SampledFrom(scenarioFiles).Draw(t, "file"),
+			IsOwn:  rapid.SampledFrom([]bool{true, true, false}).Draw(t, "own"),
+		}
+	})
+}
 
 var scenarios = rapid.Custom(func(t *rapid.T) scenario {
 	file := rapid.SampledFrom(scenarioFiles)
@@ -57,19 +71,34 @@ var scenarios = rapid.Custom(func(t *rapid.T) scenario {
 			}
 		}
 	}
-	drawMessage("m", mainTools, 6)
-	hook := rapid.Custom(func(t *rapid.T) drawnHook {
-		return drawnHook{
-			Tools:  rapid.SliceOfN(rapid.SampledFrom(mainTools), 1, 4).Draw(t, "tools"),
-			Effect: rapid.SampledFrom([]string{"format", "refuse", "audit"}).Draw(t, "effect"),
-			File:   file.Draw(t, "file"),
-			IsOwn:  rapid.Bool().Draw(t, "own"),
-		}
-	})
+	drawMessage("m", mainTools, 8)
+	hook := drawnHooks(hookedTools)
 	s.Before = rapid.SliceOfN(hook, 0, 2).Draw(t, "before")
 	s.After = rapid.SliceOfN(hook, 0, 2).Draw(t, "after")
 	return s
 })
+
+// Each of these scenarios shows one mistake of a port. Few random ones do, so a run could miss it.
+var (
+	// The hook must not see an edit that the mode refuses.
+	refusedBeforeItsHook = scenario{
+		Messages: map[string][]Call{"m": {{"read_only", Args{"a", "m.0"}}, {"edit", Args{"a", "m.1"}}}},
+		Before:   []drawnHook{{Tools: []string{"edit"}, Effect: "format", File: "a"}},
+	}
+	// The review and the read only read, but a hook within the review changes the file.
+	hookInASubAgent = scenario{
+		Messages: map[string][]Call{
+			"m":   {{"review", Args{"a", "m.0"}}, {"read", Args{"a", "m.1"}}},
+			"m.0": {{"ask_user", Args{"a", "m.0.0"}}},
+		},
+		Before: []drawnHook{{Tools: []string{"ask_user"}, Effect: "format", File: "a"}},
+	}
+	// The read must wait for the edit, although the hook of the edit uses another file.
+	hookOnAnotherFile = scenario{
+		Messages: map[string][]Call{"m": {{"edit", Args{"a", "m.0"}}, {"read", Args{"a", "m.1"}}}},
+		Before:   []drawnHook{{Tools: []string{"edit"}, Effect: "reword", File: "b", IsOwn: true}},
+	}
+)
 
 // A transcript is what must not depend on the dispatcher.
 type transcript struct {
@@ -112,7 +141,7 @@ func (s scenario) play(t require.TestingT, w Workspace, dispatch dispatcher) tra
 		},
 		InnerTools: workerTools,
 	}
-	p.slowDown("read", 3*time.Second)
+	p.watchReads(10 * time.Second)
 	p.slowDown("edit", 2*time.Second)
 
 	p.Results = dispatch(context.Background(), p, s.Messages["m"])
@@ -122,6 +151,19 @@ func (s scenario) play(t require.TestingT, w Workspace, dispatch dispatcher) tra
 		p.Files = append(p.Files, string(text))
 	}
 	return p.transcript
+}
+
+// watchReads makes a read return its file twice, before and after a wait. It then shows any change
+// that overlaps it, whichever of the two began first.
+func (p *playback) watchReads(wait time.Duration) {
+	tool := p.tools["read"]
+	tool.Run = func(ctx context.Context, in Args) (string, error) {
+		before, errBefore := p.workspace.read(ctx, in)
+		time.Sleep(wait)
+		after, errAfter := p.workspace.read(ctx, in)
+		return before + " then " + after, errors.Join(errBefore, errAfter)
+	}
+	p.tools["read"] = tool
 }
 
 // respond is a model that answers with all its results, so those of sub-agents are compared too.
@@ -150,15 +192,19 @@ func (p *playback) answer(_ context.Context, question string) (string, error) {
 
 func (p *playback) hooks(w Workspace, when string, drawn []drawnHook) (hooks []Hook) {
 	for i, d := range drawn {
-		hook := hookOn(func(_ context.Context, call Call) error {
+		hook := hookOn(func(_ context.Context, tool string, args *Args) error {
 			text, err := w.root.ReadFile(d.File)
 			p.mu.Lock()
-			p.Hooks = append(p.Hooks, fmt.Sprintf("%s %d %v sees %s", when, i, call, text))
+			p.Hooks = append(p.Hooks, fmt.Sprintf("%s %d %v sees %s", when, i, Call{tool, *args}, text))
 			p.mu.Unlock()
 			time.Sleep(time.Second)
 			switch {
-			case d.Effect == "refuse" && call.Args.Path == d.File:
+			case d.Effect == "refuse" && args.Path == d.File:
 				return errors.New("a hook objects")
+			case d.Effect == "reword" && tool == "edit":
+				args.Text += "!"
+			case d.Effect == "redirect": // the call claims the new path through its hook
+				args.Path = d.File
 			case d.Effect == "format":
 				return w.root.WriteFile(d.File, append(text, ';'), 0o666)
 			}
@@ -190,7 +236,7 @@ func serially(ctx context.Context, p *playback, calls []Call) (results []Result)
 }
 
 func runSerially(ctx context.Context, p *playback, call Call) (text string, err error) {
-	if err := approveSerially(ctx, p, call); err != nil {
+	if err := approveSerially(ctx, p, &call); err != nil {
 		return "", fmt.Errorf("The call did not run: %w", err)
 	}
 	if inner, isSubAgent := p.scenario.Messages[call.Args.Text]; isSubAgent {
@@ -205,31 +251,39 @@ func runSerially(ctx context.Context, p *playback, call Call) (text string, err 
 		if !hook.Matches(call.Name) {
 			continue
 		}
-		if err := hook.Run(ctx, call); err != nil {
+		if err := hook.Run(ctx, call.Name, new(call.Args)); err != nil {
 			text += "\nThe call has run, but a hook after it has failed: " + err.Error()
 		}
 	}
 	return text, nil
 }
 
-func approveSerially(ctx context.Context, p *playback, call Call) error {
+func approveSerially(ctx context.Context, p *playback, call *Call) error {
+	if err := p.check(*call); err != nil {
+		return err
+	}
 	for _, hook := range p.user.Hooks.Before {
 		if !hook.Matches(call.Name) {
 			continue
 		}
-		if err := hook.Run(ctx, call); err != nil {
+		if err := hook.Run(ctx, call.Name, &call.Args); err != nil {
 			return err
 		}
 	}
-	preview, err := p.check(call)
+	preview, err := p.checkAndPreview(*call)
 	if err != nil || !p.tools[call.Name].NeedsApproval {
 		return err
 	}
-	return p.confirm(ctx, &pendingCall{call, preview})
+	return p.confirm(ctx, &pendingCall{Call: *call, preview: preview})
 }
 
 func TestHooksGiveTheTranscriptOfASerialHost(t *testing.T) {
 	w := newWorkspace(t)
+	for _, s := range []scenario{refusedBeforeItsHook, hookInASubAgent, hookOnAnotherFile} {
+		synctest.Test(t, func(t *testing.T) {
+			require.Equal(t, s.play(t, w, serially), s.play(t, w, asInTheExample), "%+v", s)
+		})
+	}
 	rapid.Check(t, func(t *rapid.T) {
 		s := scenarios.Draw(t, "scenario")
 		rapid.SyncTest(t, func(t *rapid.T) {
@@ -238,7 +292,7 @@ func TestHooksGiveTheTranscriptOfASerialHost(t *testing.T) {
 	})
 }
 
-// withHooksInRun moves the hooks that precede a tool behind the checks and the question. Their calls
+// withHooksInRun moves the hooks that precede a tool after the checks and the question. Their calls
 // keep the claims for them.
 func withHooksInRun(ctx context.Context, p *playback, calls []Call) []Result {
 	before := p.user.Hooks.Before
@@ -250,10 +304,11 @@ func withHooksInRun(ctx context.Context, p *playback, calls []Call) []Result {
 	for name, tool := range maps.Clone(p.tools) {
 		run := tool.Run
 		tool.Run = func(ctx context.Context, in Args) (string, error) {
-			if err := runUntilRefused(ctx, matching(before, name), Call{name, in}); err != nil {
+			rewritten, err := runUntilRefused(ctx, matching(before, name), Call{name, in})
+			if err != nil {
 				return "", fmt.Errorf("The call did not run: %w", err)
 			}
-			return run(ctx, in)
+			return run(ctx, rewritten)
 		}
 		p.tools[name] = tool
 	}
@@ -269,28 +324,59 @@ func withoutInnerTools(ctx context.Context, p *playback, calls []Call) []Result 
 	return asInTheExample(ctx, p, calls)
 }
 
+// withOnlyHookClaims gives a call that has hooks their claims in place of its own.
+func withOnlyHookClaims(ctx context.Context, p *playback, calls []Call) []Result {
+	for name := range p.tools {
+		if len(matching(p.user.Hooks.Before, name)) > 0 {
+			p.declare(name, plan.Free())
+		}
+	}
+	return asInTheExample(ctx, p, calls)
+}
+
+// withoutTheFirstCheck runs the hooks before any check. It takes the calls one by one.
+func withoutTheFirstCheck(ctx context.Context, p *playback, calls []Call) (results []Result) {
+	before := p.user.Hooks.Before
+	p.user.Hooks.Before = nil
+	for _, call := range calls {
+		call.Args, _ = runUntilRefused(ctx, matching(before, call.Name), call) // none of them refuses
+		results = append(results, asInTheExample(ctx, p, []Call{call})...)
+	}
+	return results
+}
+
+// differences names the parts of the transcript in which a port differs from a serial host.
+func (s scenario) differences(t *testing.T, w Workspace, serial, port dispatcher) (parts []string) {
+	synctest.Test(t, func(t *testing.T) {
+		want, got := s.play(t, w, serial), s.play(t, w, port)
+		for part, isEqual := range map[string]bool{
+			"files":     slices.Equal(want.Files, got.Files),
+			"results":   slices.Equal(want.Results, got.Results),
+			"hooks":     slices.Equal(want.Hooks, got.Hooks),
+			"questions": maps.EqualFunc(want.Questions, got.Questions, slices.Equal),
+		} {
+			if !isEqual {
+				parts = append(parts, part)
+			}
+		}
+	})
+	return parts
+}
+
 func TestTheComparisonFindsMisplacedHooks(t *testing.T) {
 	w := newWorkspace(t)
-	differences := func(dispatch dispatcher, enough int) []string {
-		found := map[string]bool{}
-		for seed := 0; seed < 500 && len(found) < enough; seed++ {
-			s := scenarios.Example(seed)
-			synctest.Test(t, func(t *testing.T) {
-				want, got := s.play(t, w, serially), s.play(t, w, dispatch)
-				for part, isEqual := range map[string]bool{
-					"files":     slices.Equal(want.Files, got.Files),
-					"results":   slices.Equal(want.Results, got.Results),
-					"hooks":     slices.Equal(want.Hooks, got.Hooks),
-					"questions": maps.EqualFunc(want.Questions, got.Questions, slices.Equal),
-				} {
-					if !isEqual {
-						found[part] = true
-					}
-				}
-			})
+	found := map[string]bool{}
+	for seed := 0; seed < 500 && len(found) < 4; seed++ {
+		for _, part := range scenarios.Example(seed).differences(t, w, serially, withHooksInRun) {
+			found[part] = true
 		}
-		return slices.Sorted(maps.Keys(found))
 	}
-	assert.Equal(t, []string{"files", "hooks", "questions", "results"}, differences(withHooksInRun, 4))
-	assert.NotEmpty(t, differences(withoutInnerTools, 1))
+	assert.Equal(t, []string{"files", "hooks", "questions", "results"}, slices.Sorted(maps.Keys(found)))
+}
+
+func TestEachFixedScenarioShowsItsMistake(t *testing.T) {
+	w := newWorkspace(t)
+	assert.ElementsMatch(t, []string{"files", "hooks"}, refusedBeforeItsHook.differences(t, w, serially, withoutTheFirstCheck))
+	assert.Equal(t, []string{"results"}, hookInASubAgent.differences(t, w, serially, withoutInnerTools))
+	assert.Equal(t, []string{"results"}, hookOnAnotherFile.differences(t, w, serially, withOnlyHookClaims))
 }

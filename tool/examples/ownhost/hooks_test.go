@@ -19,20 +19,20 @@ import (
 	"github.com/keywave-go/keywave/plan"
 )
 
-func hookOn(run func(context.Context, Call) error, tools ...string) Hook {
+func hookOn(run func(context.Context, string, *Args) error, tools ...string) Hook {
 	return Hook{Matches: func(tool string) bool { return slices.Contains(tools, tool) }, Run: run}
 }
 
 // sleeping returns a hook's Run that ignores a cancel.
-func sleeping(d time.Duration) func(context.Context, Call) error {
-	return func(context.Context, Call) error {
+func sleeping(d time.Duration) func(context.Context, string, *Args) error {
+	return func(context.Context, string, *Args) error {
 		time.Sleep(d)
 		return nil
 	}
 }
 
-func failingWith(text string) func(context.Context, Call) error {
-	return func(context.Context, Call) error { return errors.New(text) }
+func failingWith(text string) func(context.Context, string, *Args) error {
+	return func(context.Context, string, *Args) error { return errors.New(text) }
 }
 
 func notes(t *testing.T, w Workspace) string {
@@ -47,7 +47,7 @@ var editNotes = Call{"edit", Args{Path: "notes", Text: ", new"}}
 // rewrite the file "notes", which the read does not claim, and it ignores a cancel.
 func joinWithFormatter(t *testing.T, w Workspace, isBefore bool, uses plan.Call) *Conversation {
 	require.NoError(t, w.root.WriteFile("notes", []byte("old"), 0o666))
-	formatter := hookOn(func(context.Context, Call) error {
+	formatter := hookOn(func(context.Context, string, *Args) error {
 		formatted := strings.ToUpper(notes(t, w))
 		time.Sleep(time.Minute)
 		return w.root.WriteFile("notes", []byte(formatted), 0o666)
@@ -158,7 +158,7 @@ func TestHooksCountAgainstASharedLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shared := exec.Shared(semaphore.NewWeighted(2))
 		var started atomic.Int32
-		hook := hookOn(func(context.Context, Call) error {
+		hook := hookOn(func(context.Context, string, *Args) error {
 			started.Add(1)
 			time.Sleep(time.Second)
 			return nil
@@ -218,7 +218,7 @@ func TestOnlyACallWithAHookBeforeItWaitsTwice(t *testing.T) {
 func TestAHookDoesNotStartAfterAStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := join(newWorkspace(t), 0)
-		c.user.Hooks.Before = []Hook{hookOn(func(context.Context, Call) error {
+		c.user.Hooks.Before = []Hook{hookOn(func(context.Context, string, *Args) error {
 			t.Error("the hook has run")
 			return nil
 		}, "edit")}
@@ -247,9 +247,9 @@ func TestAStopDuringAHookSkipsTheNextOne(t *testing.T) {
 }
 
 func TestAHookThatFailsOrPanicsRefusesItsCallUnasked(t *testing.T) {
-	for _, run := range []func(context.Context, Call) error{
+	for _, run := range []func(context.Context, string, *Args) error{
 		failingWith("not today"),
-		func(context.Context, Call) error { panic("not today") },
+		func(context.Context, string, *Args) error { panic("not today") },
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := join(newWorkspace(t), time.Hour)
@@ -273,7 +273,7 @@ func TestAFailedHookAfterAToolKeepsItsResult(t *testing.T) {
 
 func TestNoHookFollowsAFailedTool(t *testing.T) {
 	c := join(newWorkspace(t), 0)
-	c.user.Hooks.After = []Hook{hookOn(func(context.Context, Call) error {
+	c.user.Hooks.After = []Hook{hookOn(func(context.Context, string, *Args) error {
 		t.Error("the hook has run")
 		return nil
 	}, "read")}
@@ -288,7 +288,7 @@ func TestAHookMustPassItsContextToAnAgent(t *testing.T) {
 			c := join(newWorkspace(t), 0)
 			outer, cancel := context.WithTimeout(t.Context(), time.Hour)
 			defer cancel()
-			c.user.Hooks.Before = []Hook{hookOn(func(ctx context.Context, _ Call) error {
+			c.user.Hooks.Before = []Hook{hookOn(func(ctx context.Context, _ string, _ *Args) error {
 				if !passesItOn {
 					ctx = outer
 				}
@@ -299,37 +299,6 @@ func TestAHookMustPassItsContextToAnAgent(t *testing.T) {
 			assert.Equal(t, want, took)
 		})
 	}
-}
-
-// Hooks of this host cannot change a call, so these rewrite what its tool does with the arguments.
-func TestAUsersHookMayRewriteAPathButNotRemoveMakesCalls(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := join(newWorkspace(t), 0)
-		var isRewritten atomic.Bool
-		c.user.Hooks.Before = []Hook{hookOn(func(context.Context, Call) error {
-			time.Sleep(time.Second)
-			isRewritten.Store(true)
-			return nil
-		}, "moved", "serve")}
-		args := func() Args {
-			if isRewritten.Load() {
-				return edit.Args
-			}
-			return editNotes.Args
-		}
-		plain := c.tools["edit"]
-		c.tools["moved"] = Tool{
-			Claims: func(Args) plan.Call { return plain.Claims(args()) },
-			Run:    func(ctx context.Context, _ Args) (string, error) { return plain.Run(ctx, args()) },
-		}
-		results, _ := c.send(t, read, Call{Name: "moved"}, read)
-		assert.Equal(t, []string{"bread", "edited", "bread, milk"}, results)
-
-		isRewritten.Store(false)
-		c.tools["serve"] = Tool{Claims: func(Args) plan.Call { return plan.Call{MakesCalls: !isRewritten.Load()} }}
-		results, _ = c.send(t, Call{Name: "serve"})
-		assert.Contains(t, results[0], "did not run: "+exec.ErrChanged.Error())
-	})
 }
 
 func TestCallsWithoutAUsersHookStillOverlap(t *testing.T) {

@@ -18,13 +18,13 @@ import (
 func Example() {
 	main()
 	// Unordered output:
-	// [shop] Allow edit("list", ", milk")? "bread" becomes "bread, milk"
-	// [shop] Allow edit("list", ", tea")? "bread, milk" becomes "bread, milk, tea"
-	// [shop] ended: edit("list", ", milk")
+	// [shop] Allow edit("list", ", oat milk")? "bread" becomes "bread, oat milk"
+	// [shop] Allow edit("list", ", tea")? "bread, oat milk" becomes "bread, oat milk, tea"
+	// [shop] ended: edit("list", ", oat milk")
 	// [shop] ended: edit("list", ", tea")
 	// [shop] ended: read("list", "")
 	// [shop] ended: review("", "check")
-	// [shop] answer: bread, milk, tea
+	// [shop] answer: bread, oat milk, tea
 	// [chat] Are you there?
 	// [chat] ended: ask_user("", "Are you there?")
 	// [chat] answer: yes
