@@ -1,19 +1,20 @@
 package tooltest_test
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
-	"fmt"
+	"errors"
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
@@ -21,15 +22,46 @@ import (
 	"github.com/keywave-go/keywave/tool/tooltest"
 )
 
-// A guestList keeps its rows by random IDs, which can sort before or after that of its first row.
-type guestList struct {
-	mu   sync.Mutex
-	rows map[string]guestRow
+// listRows returns each row with its key, in an order that does not depend on new IDs or times.
+func listRows[K comparable, R any](rows map[K]R, normalize func(string) string) ([]json.RawMessage, error) {
+	var list []json.RawMessage
+	for key, row := range rows {
+		text, err := json.Marshal(map[K]R{key: row})
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, text)
+	}
+	slices.SortFunc(list, func(a, b json.RawMessage) int {
+		return strings.Compare(normalize(string(a)), normalize(string(b)))
+	})
+	return list, nil
 }
 
-type guestRow struct{ ID, Invited, Host, Name string }
+// A guestList keeps its rows by random IDs, which can sort before or after those of its first rows.
+// The rows are pointers, hold a time, and do not repeat their IDs.
+type guestList struct {
+	mu   sync.Mutex
+	rows map[string]*guestRow
+}
 
-var newIDOrTime = regexp.MustCompile(`[A-Z2-7]{26}|at \d+`)
+type guestRow struct {
+	Invited    time.Time
+	Host, Name string
+	Left       bool
+}
+
+func newGuestList() (*guestList, error) {
+	invited := time.Date(2001, 2, 3, 4, 5, 6, 0, time.UTC)
+	return &guestList{rows: map[string]*guestRow{
+		"G-ab": {Invited: invited, Name: "a"},
+		"G-cd": {Invited: invited, Name: "b"},
+		"G-ef": {Invited: invited, Name: "c", Host: "G-cd"},
+	}}, nil
+}
+
+// newIDOrTime does not match the IDs or the time of the first rows.
+var newIDOrTime = regexp.MustCompile(`[A-Z2-7]{26}|20[2-9]\d-\d\d-\d\dT[\d:.]+`)
 
 func normalizeGuests(text string) string { return newIDOrTime.ReplaceAllString(text, "NEW") }
 
@@ -40,59 +72,142 @@ func (g *guestList) asMap() (string, error) {
 
 // asAdvised follows the report of noise.
 func (g *guestList) asAdvised() (string, error) {
-	rows := slices.SortedFunc(maps.Values(g.rows), func(a, b guestRow) int {
-		return cmp.Compare(normalizeGuests(fmt.Sprint(a)), normalizeGuests(fmt.Sprint(b)))
-	})
-	state, err := json.Marshal(rows)
+	guests, err := listRows(g.rows, normalizeGuests)
+	if err != nil {
+		return "", err
+	}
+	state, err := json.Marshal(map[string]any{"guests": guests})
 	return string(state), err
 }
 
-func checkGuests(t testing.TB, digest func(*guestList) (string, error), countClaims plan.Call) {
-	world := tooltest.World[*guestList]{
-		New: func() (*guestList, error) {
-			return &guestList{rows: map[string]guestRow{"J1": {ID: "J1", Name: "a"}}}, nil
-		},
-		Digest:    digest,
-		Normalize: normalizeGuests,
-		Examples:  []tool.Call{{Name: "count"}, {Name: "invite", Arguments: `{"Name":"a"}`}},
-		Pairs:     5,
+func (g *guestList) withoutKeys() (string, error) {
+	var rows []string
+	for _, row := range g.rows {
+		text, err := json.Marshal(row)
+		if err != nil {
+			return "", err
+		}
+		rows = append(rows, normalizeGuests(string(text)))
 	}
-	type invitation struct{ Name string }
+	slices.Sort(rows)
+	return "[" + strings.Join(rows, ",") + "]", nil
+}
+
+// withArrivals adds what the tool "arrivals" returns.
+func (g *guestList) withArrivals() (string, error) {
+	guests, err := listRows(g.rows, normalizeGuests)
+	if err != nil {
+		return "", err
+	}
+	state, err := json.Marshal(map[string]any{"guests": guests, "arrivals": g.arrivals()})
+	return string(state), err
+}
+
+// arrivals returns the names of the new guests in the order of their invitations.
+func (g *guestList) arrivals() (names []string) {
+	byTime := func(a, b *guestRow) int { return a.Invited.Compare(b.Invited) }
+	for _, row := range slices.SortedFunc(maps.Values(g.rows), byTime) {
+		if row.Invited.Year() > 2001 && row.Host == "" {
+			names = append(names, row.Name)
+		}
+	}
+	return names
+}
+
+type guestArguments struct {
+	ID   string `json:",omitempty"`
+	Name string `json:",omitempty"`
+}
+
+func (g *guestList) run(name string, in guestArguments) (any, error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	switch name {
+	case "count":
+		return len(g.rows), nil
+	case "arrivals":
+		return g.arrivals(), nil
+	case "invite":
+		id := rand.Text()
+		// A nanosecond for each row keeps the times apart even if the clock is coarse.
+		now := time.Now().UTC().Add(time.Duration(len(g.rows)))
+		g.rows[id] = &guestRow{Invited: now, Name: in.Name}
+		g.rows[rand.Text()] = &guestRow{Invited: now, Host: id, Name: "partner of " + in.Name}
+		return id, nil
+	}
+	row := g.rows[in.ID]
+	if row == nil {
+		return nil, errors.New("there is no such guest")
+	}
+	if name == "leave" {
+		for id, other := range g.rows {
+			other.Left = other.Left || id == in.ID || other.Host == in.ID
+		}
+	}
+	return *row, nil
+}
+
+// guestClaims has the claims of some of the tools.
+type guestClaims map[string]func(guestArguments) plan.Call
+
+func (claims guestClaims) check(t testing.TB, digest func(*guestList) (string, error)) {
+	examples := map[string]string{"invite": `{"Name":"a"}`, "get": `{"ID":"G-ab"}`, "leave": `{"ID":"G-ab"}`}
+	world := tooltest.World[*guestList]{New: newGuestList, Digest: digest, Normalize: normalizeGuests, Pairs: 10}
+	var current *guestList
+	var tools []*tool.Tool
+	for _, name := range slices.Sorted(maps.Keys(claims)) {
+		made, err := tool.New(tool.Spec[guestArguments, any]{
+			Name:     name,
+			Classify: func(in guestArguments) (plan.Call, error) { return claims[name](in), nil },
+			Run:      func(_ context.Context, in guestArguments) (any, error) { return current.run(name, in) },
+		})
+		require.NoError(t, err)
+		tools = append(tools, made)
+		world.Examples = append(world.Examples, tool.Call{Name: name, Arguments: examples[name]})
+	}
 	tooltest.Check(t, world, func(g *guestList) ([]*tool.Tool, error) {
-		invite, inviteErr := tool.New(tool.Spec[invitation, string]{
-			Name:     "invite",
-			Classify: func(in invitation) (plan.Call, error) { return plan.Writes("guests/" + in.Name), nil },
-			Run: func(_ context.Context, in invitation) (string, error) {
-				g.mu.Lock()
-				defer g.mu.Unlock()
-				id, partner := rand.Text(), rand.Text()
-				now := fmt.Sprint("at ", time.Now().UnixNano())
-				g.rows[id] = guestRow{ID: id, Invited: now, Name: in.Name}
-				g.rows[partner] = guestRow{ID: partner, Invited: now, Host: id, Name: "partner of " + in.Name}
-				return id, nil
-			},
-		})
-		count, countErr := tool.New(tool.Spec[struct{}, int]{
-			Name:     "count",
-			Classify: func(struct{}) (plan.Call, error) { return countClaims, nil },
-			Run: func(context.Context, struct{}) (int, error) {
-				g.mu.Lock()
-				defer g.mu.Unlock()
-				return len(g.rows), nil
-			},
-		})
-		return []*tool.Tool{invite, count}, cmp.Or(inviteErr, countErr)
+		current = g
+		return tools, nil
 	})
 }
 
+func (claims guestClaims) report(t *testing.T, digest func(*guestList) (string, error)) string {
+	return failing.Report(t, func(t testing.TB) { claims.check(t, digest) })
+}
+
+func readsNothing(guestArguments) plan.Call      { return plan.Free() }
+func readsGuests(guestArguments) plan.Call       { return plan.ReadsTree("guests") }
+func writesGuests(guestArguments) plan.Call      { return plan.WritesTree("guests") }
+func readsGuest(in guestArguments) plan.Call     { return plan.Reads("guests/" + in.ID) }
+func writesGuest(in guestArguments) plan.Call    { return plan.Writes("guests/" + in.ID) }
+func writesNewGuest(in guestArguments) plan.Call { return plan.Writes("guests/new/" + in.Name) }
+
 func TestTheAdviceOnRowsWithRandomIDsWorks(t *testing.T) {
-	right, wrong := plan.ReadsTree("guests"), plan.Free()
+	right := guestClaims{"invite": writesNewGuest, "count": readsGuests}
+	wrong := guestClaims{"invite": writesNewGuest, "count": readsNothing}
 
-	report := failing.Report(t, func(t testing.TB) { checkGuests(t, (*guestList).asMap, right) })
-	assert.Contains(t, report, "sorted by their other fields: compare the text of each row after Normalize")
+	assert.Contains(t, right.report(t, (*guestList).asMap), "each with its key, and sort them by their JSON after Normalize")
+	right.check(t, (*guestList).asAdvised)
+	assert.Contains(t, wrong.report(t, (*guestList).asAdvised), "claims too little")
+}
 
-	checkGuests(t, (*guestList).asAdvised, right)
+// Only a guest with a partner shows the mistake, and no example or result names that guest.
+func TestCheckFindsItsArgumentsInTheKeysOfTheRows(t *testing.T) {
+	right := guestClaims{"get": readsGuest, "leave": writesGuests}
+	wrong := guestClaims{"get": readsGuest, "leave": writesGuest}
 
-	report = failing.Report(t, func(t testing.TB) { checkGuests(t, (*guestList).asAdvised, wrong) })
-	assert.Contains(t, report, "claims too little")
+	right.check(t, (*guestList).asAdvised)
+	assert.Contains(t, wrong.report(t, (*guestList).asAdvised), `let leave also claim plan.Writes("guests/G-ef")`)
+	assert.Empty(t, wrong.report(t, (*guestList).withoutKeys), "the control")
+}
+
+// If the digest lacks that order, only a message that lists the arrivals after two invitations shows
+// the mistake, and a run may draw none. The wrong claims leave that tool out, so no run is lucky.
+func TestADigestNeedsTheOrderThatAToolShows(t *testing.T) {
+	right := guestClaims{"invite": writesGuests, "arrivals": readsGuests}
+	wrong := guestClaims{"invite": writesNewGuest}
+
+	right.check(t, (*guestList).withArrivals)
+	assert.Contains(t, wrong.report(t, (*guestList).withArrivals), "both calls change /arrivals")
+	assert.Empty(t, wrong.report(t, (*guestList).asAdvised), "the control")
 }
