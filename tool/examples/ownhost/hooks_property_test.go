@@ -98,6 +98,14 @@ var (
 		Messages: map[string][]Call{"m": {{"edit", Args{"a", "m.0"}}, {"read", Args{"a", "m.1"}}}},
 		Before:   []drawnHook{{Tools: []string{"edit"}, Effect: "reword", File: "b", IsOwn: true}},
 	}
+	// The edit must wait for the read because of its first hook, although its last one uses another file.
+	twoHooksOnACall = scenario{
+		Messages: map[string][]Call{"m": {{"read", Args{"b", "m.0"}}, {"edit", Args{"a", "m.1"}}}},
+		Before: []drawnHook{
+			{Tools: []string{"edit"}, Effect: "format", File: "b", IsOwn: true},
+			{Tools: []string{"edit"}, Effect: "audit", File: "c", IsOwn: true},
+		},
+	}
 )
 
 // A transcript is what must not depend on the dispatcher.
@@ -279,7 +287,7 @@ func approveSerially(ctx context.Context, p *playback, call *Call) error {
 
 func TestHooksGiveTheTranscriptOfASerialHost(t *testing.T) {
 	w := newWorkspace(t)
-	for _, s := range []scenario{refusedBeforeItsHook, hookInASubAgent, hookOnAnotherFile} {
+	for _, s := range []scenario{refusedBeforeItsHook, hookInASubAgent, hookOnAnotherFile, twoHooksOnACall} {
 		synctest.Test(t, func(t *testing.T) {
 			require.Equal(t, s.play(t, w, serially), s.play(t, w, asInTheExample), "%+v", s)
 		})
@@ -334,6 +342,11 @@ func withOnlyHookClaims(ctx context.Context, p *playback, calls []Call) []Result
 	return asInTheExample(ctx, p, calls)
 }
 
+func withoutTheFirstHooksClaims(ctx context.Context, p *playback, calls []Call) []Result {
+	p.user.Hooks.Before[0].Uses = plan.Free()
+	return asInTheExample(ctx, p, calls)
+}
+
 // withoutTheFirstCheck runs the hooks before any check. It takes the calls one by one.
 func withoutTheFirstCheck(ctx context.Context, p *playback, calls []Call) (results []Result) {
 	before := p.user.Hooks.Before
@@ -379,4 +392,5 @@ func TestEachFixedScenarioShowsItsMistake(t *testing.T) {
 	assert.ElementsMatch(t, []string{"files", "hooks"}, refusedBeforeItsHook.differences(t, w, serially, withoutTheFirstCheck))
 	assert.Equal(t, []string{"results"}, hookInASubAgent.differences(t, w, serially, withoutInnerTools))
 	assert.Equal(t, []string{"results"}, hookOnAnotherFile.differences(t, w, serially, withOnlyHookClaims))
+	assert.Equal(t, []string{"results"}, twoHooksOnACall.differences(t, w, serially, withoutTheFirstHooksClaims))
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -165,5 +166,27 @@ func TestAPortThatBreaksTheRuleChangesItsHost(t *testing.T) {
 	} {
 		assert.Contains(t, tt.scenario.differences(t, w, host.serialLoop, tt.port), "files", name)
 		assert.Empty(t, tt.scenario.differences(t, w, host.serialLoop, byTheRule), name)
+	}
+}
+
+func TestOnlyAPreviewAfterTheHooksNoticesTheEditOfAnotherConversation(t *testing.T) {
+	s := scenario{
+		Messages: map[string][]Call{"m": {{"edit", Args{"a", "m.0"}}}},
+		Before:   []drawnHook{{Tools: []string{"edit"}, Effect: "audit", File: "a"}},
+	}
+	for want, o := range map[string]order{
+		"the file has changed": {"hooks", "question"},
+		"edited":               {"question", "hooks"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			got := s.play(t, newWorkspace(t), func(ctx context.Context, p *playback, calls []Call) []Result {
+				p.user.Ask = func(context.Context, string) (string, error) {
+					join(p.workspace, 0).send(t, Call{"edit", Args{"a", "theirs"}})
+					return "yes", nil
+				}
+				return o.ported(o.afterTheHooks())(ctx, p, calls)
+			})
+			assert.Contains(t, got.Results[0].Text, want)
+		})
 	}
 }

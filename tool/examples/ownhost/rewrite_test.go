@@ -84,38 +84,52 @@ func TestTheChecksAfterAHookSeeWhatHasChangedDuringIt(t *testing.T) {
 	})
 }
 
-// joinWithOwnPathHook returns a conversation whose host maps the paths of edits in a hook.
-func joinWithOwnPathHook(w Workspace, claimsBoth bool) *Conversation {
-	c := join(w, 0)
-	hook := hookOn(mapPath, "edit")
+// editThroughOwnPathHook runs edits in a host whose own hook maps paths, and returns their errors.
+// The claims also name the mapped path of the call that source returns.
+func editThroughOwnPathHook(t *testing.T, w Workspace, source func(*pendingCall) Call, calls ...Call) (errs []error) {
+	c, hook := join(w, 0), hookOn(mapPath, "edit")
 	hook.Uses = plan.Free()
 	c.user.Hooks.Before = []Hook{hook}
-	if claimsBoth {
-		tool := c.tools["edit"]
-		tool.Claims = func(in Args) plan.Call { return orAlone(w.root.Writes(in.Path, currentPath(in.Path))) }
-		c.tools["edit"] = tool
-	}
 	c.slowDown("edit", time.Minute)
-	return c
+	options := []exec.Option{exec.In(w.domain)}
+	claims := func(call *pendingCall) plan.Call {
+		mapped := currentPath(source(call).Args.Path)
+		return c.withHookClaims(call.Name, orAlone(w.root.Writes(call.Args.Path, mapped)))
+	}
+	approve := func(ctx context.Context, call *pendingCall) error {
+		return c.runHooksBefore(ctx, call, claims, options)
+	}
+	run := func(ctx context.Context, call *pendingCall) (string, error) {
+		return c.tools["edit"].Run(ctx, call.Args)
+	}
+	answer := func(_ *pendingCall, _ string, err error) { errs = append(errs, err) }
+	var pending []*pendingCall
+	for _, call := range calls {
+		pending = append(pending, &pendingCall{Call: call, original: call})
+	}
+	assert.NoError(t, exec.EachApproved(t.Context(), pending, claims, approve, run, answer, options...))
+	return errs
 }
 
 func TestAHostsOwnHookMayMapAPathIfTheCallClaimsBoth(t *testing.T) {
+	original := func(call *pendingCall) Call { return call.original }
+	rewritten := func(call *pendingCall) Call { return call.Call }
+	editNested := Call{"edit", Args{Path: "old/old/notes"}} // its mapped path could be mapped again
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorkspace(t)
-		require.NoError(t, w.root.WriteFile("notes", nil, 0o666))
+		w, start := newWorkspace(t), time.Now()
+		require.NoError(t, w.root.Mkdir("old", 0o777))
+		require.NoError(t, w.root.WriteFile("old/notes", nil, 0o666))
 		var editing sync.WaitGroup
 		editing.Go(func() {
-			results, took := joinWithOwnPathHook(w, true).send(t, editNotes, editOldPath, read)
-			assert.Equal(t, []string{"edited", "edited", "bread, milk"}, results)
-			assert.Equal(t, time.Minute, took, "the edits overlap")
+			assert.Equal(t, []error{nil, nil}, editThroughOwnPathHook(t, w, original, editNested, editOldPath))
+			assert.Equal(t, time.Minute, time.Since(start), "the edits overlap")
 		})
 		synctest.Wait()
 		results, _ := join(w, 0).send(t, read)
 		assert.Equal(t, []string{"bread, milk"}, results, "another conversation waits for the new path")
 		editing.Wait()
 
-		results, _ = joinWithOwnPathHook(w, false).send(t, editOldPath)
-		assert.Contains(t, results[0], "did not run: "+exec.ErrChanged.Error())
+		assert.ErrorIs(t, editThroughOwnPathHook(t, w, rewritten, editNested)[0], exec.ErrChanged)
 	})
 }
 
