@@ -35,10 +35,10 @@ type Comparison struct {
 // the admission.
 //
 // Compare leaves out the cost of planning, and of the look-ups that tools make to find their claims.
-// Slow look-ups can turn a gain into a loss. [Comparison.Rolling] is right even then, because a pool
+// Slow look-ups can turn a gain into a loss. They do not affect [Comparison.Rolling], because a pool
 // needs none. So time tool.Run with your options on disposable data, and divide by Rolling, as in
-// https://github.com/keywave-go/keywave/blob/main/bench/README.md#your-own-go-tools. Do not take a
-// run with exec.Admit(plan.NewRolling) for the pool, because it makes the look-ups too.
+// https://github.com/keywave-go/keywave/blob/main/bench/README.md#your-own-go-tools. A run with
+// exec.Admit(plan.NewRolling) is slower than a real pool, because it makes the look-ups too.
 func Compare(admission func() plan.Admission, limit int, messages ...[]TimedCall) (Comparison, error) {
 	if admission == nil || limit < 1 {
 		return Comparison{}, errors.New("compare: want an admission, and a limit of at least 1")

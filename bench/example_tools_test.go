@@ -14,8 +14,8 @@ import (
 )
 
 // compareTools simulates a message. It runs no tool, so takes says how long each one needs.
-func compareTools(tools tool.Tools, calls []tool.Call, takes map[string]time.Duration) (bench.Comparison, error) {
-	classes, errs := tool.Classify(tools, calls)
+func compareTools(ctx context.Context, tools tool.Tools, calls []tool.Call, takes map[string]time.Duration) (bench.Comparison, error) {
+	classes, errs := new(tool.Pipeline).ClassifyContext(ctx, tools, calls)
 	if err := errors.Join(errs...); err != nil { // such calls would count as exclusive
 		return bench.Comparison{}, err
 	}
@@ -33,10 +33,11 @@ func compareTools(tools tool.Tools, calls []tool.Call, takes map[string]time.Dur
 // ratioWithLookups returns the time of waves relative to the pool, and includes the look-ups. It
 // really runs the calls, so the tools must work on disposable data.
 func ratioWithLookups(ctx context.Context, tools tool.Tools, calls []tool.Call, takes map[string]time.Duration, options ...exec.Option) (float64, error) {
-	simulated, err := compareTools(tools, calls, takes)
+	simulated, err := compareTools(ctx, tools, calls, takes)
 	if err != nil {
 		return 0, err
 	}
+	// That has made the look-ups once. If they are cached, empty the cache here.
 	start := time.Now()
 	results, err := tool.Run(ctx, tools, calls, options...)
 	took := time.Since(start)
@@ -69,7 +70,7 @@ func ExampleCompare_goTools() {
 		log.Fatal(err)
 	}
 	calls := []tool.Call{{Name: "ship", Arguments: `{"id":"1"}`}, {Name: "ship", Arguments: `{"id":"2"}`}}
-	c, err := compareTools(tools, calls, map[string]time.Duration{"ship": time.Second})
+	c, err := compareTools(context.Background(), tools, calls, map[string]time.Duration{"ship": time.Second})
 	if err != nil {
 		log.Fatal(err)
 	}

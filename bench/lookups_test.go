@@ -29,7 +29,7 @@ type remoteShop struct {
 	overlapped atomic.Bool
 }
 
-var oneSecondEach = map[string]time.Duration{"cancel": time.Second, "cancel_with_tree": time.Second}
+var oneSecondEach = map[string]time.Duration{"cancel": time.Second, "cancel_with_tree": time.Second, "read": time.Second}
 
 func (s *remoteShop) query() {
 	if s.connection != nil {
@@ -50,11 +50,14 @@ func (s *remoteShop) tools(t *testing.T) tool.Tools {
 			return "", errors.New("the order has been shipped")
 		}
 		s.query()
-		return "cancelled", nil
+		return "ok", nil
 	}
 	withLookup, err := tool.New(tool.Spec[orderID, string]{
 		Name: "cancel",
-		ClassifyContext: func(_ context.Context, in orderID) (plan.Call, error) {
+		ClassifyContext: func(ctx context.Context, in orderID) (plan.Call, error) {
+			if ctx.Err() != nil {
+				return plan.Call{}, ctx.Err()
+			}
 			s.query()
 			return plan.Writes("orders/"+in.ID, "customers/of "+in.ID), nil
 		},
@@ -69,7 +72,13 @@ func (s *remoteShop) tools(t *testing.T) tool.Tools {
 		Run: run,
 	})
 	require.NoError(t, err)
-	tools, err := tool.NewSet(withLookup, withTree)
+	read, err := tool.New(tool.Spec[orderID, string]{
+		Name:     "read",
+		Classify: func(in orderID) (plan.Call, error) { return plan.Reads("orders/" + in.ID), nil },
+		Run:      run,
+	})
+	require.NoError(t, err)
+	tools, err := tool.NewSet(withLookup, withTree, read)
 	require.NoError(t, err)
 	return tools
 }
@@ -92,7 +101,7 @@ func TestTheRecipeChargesOnlyKeywaveForLookups(t *testing.T) {
 		one, two := callsOf("cancel", "1"), callsOf("cancel", "1", "2")
 		inDomain, asThePool := exec.In(exec.NewDomain()), exec.Admit(plan.NewRolling)
 
-		simulated, err := compareTools(tools, two, oneSecondEach)
+		simulated, err := compareTools(t.Context(), tools, two, oneSecondEach)
 		require.NoError(t, err)
 		assert.Equal(t, simulated.Rolling/2, simulated.Time, "Compare alone shows a gain")
 		assert.Equal(t, 1.0, ratio(two))
@@ -116,6 +125,37 @@ func TestTheRecipeGivesNoRatioAfterAFailureOrACancel(t *testing.T) {
 		defer cancel()
 		_, err = ratioWithLookups(ctx, tools, callsOf("cancel", "1"), oneSecondEach)
 		assert.ErrorIs(t, err, context.DeadlineExceeded)
+
+		start := time.Now()
+		_, err = ratioWithLookups(ctx, tools, callsOf("cancel", "1"), oneSecondEach)
+		assert.ErrorIs(t, err, context.DeadlineExceeded)
+		assert.Zero(t, time.Since(start), "the first look-up gets the context too")
+	})
+}
+
+func TestOnOneConnectionThePoolTakesTheSumOfTheTimes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shop := &remoteShop{connection: make(chan struct{}, 1)}
+		reads := callsOf("read", "1", "2", "3", "4")
+		ratio, err := ratioWithLookups(t.Context(), shop.tools(t), reads, oneSecondEach, exec.Admit(plan.NewRolling))
+		require.NoError(t, err)
+		assert.Equal(t, 4.0, ratio, "the pool itself, divided by Rolling")
+	})
+}
+
+func TestALookupDelaysItsWholeMessage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var readEnded time.Duration
+		start := time.Now()
+		observer := exec.Observe(func(e exec.Event) {
+			if e.Step == exec.Settled && e.Call == 0 {
+				readEnded = time.Since(start)
+			}
+		})
+		calls := append(callsOf("read", "1"), callsOf("cancel", "2")...)
+		_, err := tool.Run(t.Context(), new(remoteShop).tools(t), calls, observer)
+		require.NoError(t, err)
+		assert.Equal(t, 2*time.Second, readEnded)
 	})
 }
 
@@ -146,7 +186,7 @@ func TestLookupsNeedAMutexForASingleConnection(t *testing.T) {
 			}
 			results, err := tool.Run(t.Context(), shop.tools(t), callsOf("cancel", "1", "1"), exec.In(exec.NewDomain()))
 			require.NoError(t, err)
-			assert.Equal(t, "cancelled", results[1].Text())
+			assert.Equal(t, "ok", results[1].Text())
 			assert.Equal(t, !hasMutex, shop.overlapped.Load())
 		})
 	}

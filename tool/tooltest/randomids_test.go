@@ -51,12 +51,13 @@ type guestRow struct {
 	Left       bool
 }
 
+var firstInvitation = time.Date(2001, 2, 3, 4, 5, 6, 0, time.UTC)
+
 func newGuestList() (*guestList, error) {
-	invited := time.Date(2001, 2, 3, 4, 5, 6, 0, time.UTC)
 	return &guestList{rows: map[string]*guestRow{
-		"G-ab": {Invited: invited, Name: "a"},
-		"G-cd": {Invited: invited, Name: "b"},
-		"G-ef": {Invited: invited, Name: "c", Host: "G-cd"},
+		"G-ab": {Invited: firstInvitation, Name: "a"},
+		"G-cd": {Invited: firstInvitation, Name: "b"},
+		"G-ef": {Invited: firstInvitation, Name: "c", Host: "G-cd"},
 	}}, nil
 }
 
@@ -93,22 +94,21 @@ func (g *guestList) withoutKeys() (string, error) {
 	return "[" + strings.Join(rows, ",") + "]", nil
 }
 
-// withArrivals adds what the tool "arrivals" returns.
+// withArrivals adds what the tool "arrivals" returns for each host. Hosts have random IDs too.
 func (g *guestList) withArrivals() (string, error) {
-	guests, err := listRows(g.rows, normalizeGuests)
-	if err != nil {
-		return "", err
-	}
-	state, err := json.Marshal(map[string]any{"guests": guests, "arrivals": g.arrivals()})
-	return string(state), err
+	guests, guestsErr := listRows(g.rows, normalizeGuests)
+	arrivals, arrivalsErr := listRows(g.arrivals(), normalizeGuests)
+	state, err := json.Marshal(map[string]any{"guests": guests, "arrivals": arrivals})
+	return string(state), errors.Join(guestsErr, arrivalsErr, err)
 }
 
-// arrivals returns the names of the new guests in the order of their invitations.
-func (g *guestList) arrivals() (names []string) {
+// arrivals returns the names of the new guests of each host, in the order of their invitations.
+func (g *guestList) arrivals() map[string][]string {
+	names := map[string][]string{}
 	byTime := func(a, b *guestRow) int { return a.Invited.Compare(b.Invited) }
 	for _, row := range slices.SortedFunc(maps.Values(g.rows), byTime) {
-		if row.Invited.Year() > 2001 && row.Host == "" {
-			names = append(names, row.Name)
+		if row.Invited.After(firstInvitation) {
+			names[row.Host] = append(names[row.Host], row.Name)
 		}
 	}
 	return names
@@ -126,7 +126,7 @@ func (g *guestList) run(name string, in guestArguments) (any, error) {
 	case "count":
 		return len(g.rows), nil
 	case "arrivals":
-		return g.arrivals(), nil
+		return g.arrivals()[in.ID], nil
 	case "invite":
 		id := rand.Text()
 		// A nanosecond for each row keeps the times apart even if the clock is coarse.
