@@ -20,7 +20,7 @@ func nothingAfterTheEnd(
 ) func(context.Context, *tool.Invocation) (tool.Verdict, error) {
 	var ends sync.Map // for each Submission, the Index of its first call that ends the turn
 	return func(ctx context.Context, c *tool.Invocation) (tool.Verdict, error) {
-		if c.Tool != nil && c.Tool.EndsTurn {
+		if c.Tool.EndsTurn {
 			ends.LoadOrStore(c.Submission, c.Index)
 		}
 		end, found := ends.Load(c.Submission)
