@@ -237,3 +237,12 @@ func TestAReviewerThatLoopsOrSaysNothingFails(t *testing.T) {
 		assert.Contains(t, results[0], want)
 	}
 }
+
+func TestAnUnknownToolDelaysNoCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := join(newWorkspace(t), 0)
+		c.slowDown("read", time.Minute)
+		_, took := c.send(t, read, Call{Name: "nope"}, read)
+		assert.Equal(t, time.Minute, took)
+	})
+}
