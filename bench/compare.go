@@ -36,7 +36,8 @@ type Comparison struct {
 //
 // Compare leaves out the cost of planning, and of the look-ups that tools make to find their claims.
 // Slow look-ups can turn a gain into a loss. They do not affect [Comparison.Rolling], because a pool
-// needs none. So time tool.Run with your options on disposable data, and divide by Rolling, as in
+// needs none. To include them, measure how long tool.Run takes with your host's options, and divide
+// that by Rolling. The calls really run, so give them disposable data. There is code for this in
 // https://github.com/keywave-go/keywave/blob/main/bench/README.md#your-own-go-tools. A run with
 // exec.Admit(plan.NewRolling) is slower than a real pool, because it makes the look-ups too.
 func Compare(admission func() plan.Admission, limit int, messages ...[]TimedCall) (Comparison, error) {
