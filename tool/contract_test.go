@@ -120,7 +120,7 @@ func TestT4WrongArgumentsAreRefused(t *testing.T) {
 		`{"path":"a","sub":{"x":1,"x":2}}`:       "/sub/x: duplicate object member name",
 		`{"path":"a","list":["b",7]}`:            "/list/1: got number, want string",
 		`{"path":"a","list":null}`:               "/list: got null, want array",
-		`{"path":"a","count":1000}`:              "/count: maximum: got 1,000, want 127",
+		`{"path":"a","count":1000}`:              "/count: maximum: got 1000, want 127",
 		`{"path":"a","big":9223372036854775808}`: "/big: number 9223372036854775808 does not fit int64",
 		`{"path":"a","sub":{"x":-1E-99999}}`:     "/sub/x: the number is too long",
 		`{"path":"a","sub":{"x":` + strings.Repeat("1", 1<<20) + `}}`: "/sub/x: the number is too long",

@@ -57,13 +57,19 @@ func isUnevaluated(e *jsonschema.ValidationError) bool {
 }
 
 func (n nullableSchema) isNullableAt(location string) bool {
+	return keywordsAt(n.root, location)["nullable"] == true
+}
+
+// keywordsAt returns the part of a schema at a URL that the validator has reported. It returns nil
+// for a part of another schema, such as that of a draft.
+func keywordsAt(root any, location string) Shape {
 	fragment, isOurs := strings.CutPrefix(location, schemaURL+"#")
 	pointer, err := url.PathUnescape(fragment)
 	if !isOurs || err != nil {
-		return false
+		return nil
 	}
 	names := slices.Collect(jsontext.Pointer(pointer).Tokens())
-	return as[Shape](valueAt(n.root, names))["nullable"] == true
+	return as[Shape](valueAt(root, names))
 }
 
 // valueAt returns the part of a JSON value at a path that the validator has reported.

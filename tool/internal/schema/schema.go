@@ -12,9 +12,6 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/santhosh-tekuri/jsonschema/v6"
-	"github.com/santhosh-tekuri/jsonschema/v6/kind"
-	"golang.org/x/text/language"
-	english "golang.org/x/text/message"
 
 	"github.com/keywave-go/keywave/tool/internal/clip"
 	"github.com/keywave-go/keywave/tool/internal/rawjson"
@@ -105,6 +102,7 @@ func contradiction(at string, given, inferred json.RawMessage) error {
 // A Compiled is a schema that can check values. It is safe for concurrent use.
 type Compiled struct {
 	schema   *jsonschema.Schema
+	source   any // the decoded JSON, which has the numbers as they were written
 	nullable nullableSchema
 }
 
@@ -128,10 +126,10 @@ func compileSchema(raw json.RawMessage) (*Compiled, error) {
 	}
 	s, err := c.Compile(schemaURL)
 	if err != nil {
-		return nil, err
+		return nil, explainPatterns(err)
 	}
-	compiled := &Compiled{schema: s}
-	if bytes.Contains(raw, []byte(`"nullable"`)) { // no other schema needs the memory
+	compiled := &Compiled{schema: s, source: doc}
+	if bytes.Contains(raw, []byte(`"nullable"`)) { // no other schema has errors to excuse
 		compiled.nullable = nullableSchema{doc}
 	}
 	return compiled, nil
@@ -178,7 +176,10 @@ func Violations(schemas []*Compiled, raw json.RawMessage) []string {
 		if isExcused {
 			continue
 		}
-		lines := appendViolations(nil, invalid)
+		var lines []string
+		for _, cause := range appendInnermost(nil, invalid) {
+			lines = append(lines, pathTo(cause.InstanceLocation)+": "+s.describe(cause, doc))
+		}
 		slices.Sort(lines)
 		return slices.Compact(lines)
 	}
@@ -193,43 +194,6 @@ func Accepts(schema, object json.RawMessage) bool {
 		return false
 	}
 	return Violations([]*Compiled{compiled}, object) == nil
-}
-
-var printer = english.NewPrinter(language.English)
-
-// appendViolations appends the innermost causes of an error.
-func appendViolations(lines []string, e *jsonschema.ValidationError) []string {
-	for _, cause := range e.Causes {
-		lines = appendViolations(lines, cause)
-	}
-	if len(e.Causes) > 0 {
-		return lines
-	}
-	switch k := e.ErrorKind.(type) { // these lists come from maps
-	case *kind.AdditionalProperties:
-		slices.Sort(k.Properties)
-	case *kind.Required:
-		slices.Sort(k.Missing)
-	}
-	what := clip.Shorten(e.ErrorKind.LocalizedString(printer), 200)
-	return append(lines, pathTo(e.InstanceLocation)+": "+what)
-}
-
-// pathTo returns the start of a JSON pointer. It reads no more names than it shows, because
-// arguments that contain themselves can be wrong at each of thousands of levels.
-func pathTo(names []string) string {
-	const most = 100
-	if len(names) == 0 {
-		return "the arguments"
-	}
-	var path jsontext.Pointer
-	for _, name := range names {
-		if len(path) > most {
-			break
-		}
-		path = path.AppendToken(name)
-	}
-	return clip.Shorten(string(path), most)
 }
 
 // document reads a valid value in the form that the validator takes. The validator's own function

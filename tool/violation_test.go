@@ -1,0 +1,132 @@
+package tool_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/keywave-go/keywave/tool"
+)
+
+const (
+	draft4 = `"$schema":"http://json-schema.org/draft-04/schema#",`
+	draft7 = `"$schema":"http://json-schema.org/draft-07/schema#",`
+)
+
+// propertyV returns the keywords of a schema whose only property is v.
+func propertyV(schema string) string { return `"properties":{"v":` + schema + `}` }
+
+func TestAViolationQuotesANumberAndItsBoundAsTheyWereWritten(t *testing.T) {
+	long := "0.1" + strings.Repeat("0", 900)
+	for _, tt := range []struct{ keyword, bound, value string }{
+		{"maximum", "2500", "1000001"},
+		{"minimum", "1700000000", "1600000001"},
+		{"minimum", "-1e-7", "-2.50E-7"},
+		{"exclusiveMaximum", "1234.5", "1999.99"},
+		{"exclusiveMinimum", "1000", "1000"},
+		{"multipleOf", "0.0001", "1234.00001"},
+		// As float64, these pairs are equal, or out of range.
+		{"maximum", "9007199254740992", "9007199254740993"},
+		{"maximum", long + "1", long + "2"},
+		{"maximum", "1e400", "1e401"},
+		{"minimum", "1e999999", "5"},
+		{"maximum", "1e-999999", "5"},
+	} {
+		schema := fmt.Sprintf(`{%q: %s}`, tt.keyword, tt.bound)
+		want := fmt.Sprintf("\n- /v: %s: got %s, want %s\n", tt.keyword, tt.value, tt.bound)
+		assert.Contains(t, echoed(t, propertyV(schema), `{"v": `+tt.value+`}`), want)
+	}
+}
+
+func TestAViolationFindsItsBoundInAnyPartOfASchema(t *testing.T) {
+	const bounded = `{"maximum":2500.5}`
+	for _, tt := range []struct{ keywords, arguments, want string }{
+		{propertyV(`{"items":` + bounded + `}`), `{"v":[1,3000]}`, "/v/1: maximum: got 3000, want 2500.5"},
+		{propertyV(`{"anyOf":[{"type":"null"},` + bounded + `]}`), `{"v":3000}`, "/v: maximum: got 3000, want 2500.5"},
+		{`"properties":{"a/b ~%é":` + bounded + `}`, `{"a/b ~%é":3000}`, "maximum: got 3000, want 2500.5"},
+		{
+			`"$id":"https://example.com/a","$defs":{"n":{"$id":"n","maximum":2500.5}},` + propertyV(`{"$ref":"n"}`),
+			`{"v":3000}`, "/v: maximum: got 3000, want 2500.5",
+		},
+		{
+			draft4 + propertyV(`{"minimum":2500.5,"exclusiveMinimum":true}`),
+			`{"v":2000}`, "/v: exclusiveMinimum: got 2000, want 2500.5",
+		},
+		{
+			propertyV(`{"$ref":"https://json-schema.org/draft/2020-12/schema"}`),
+			`{"v":{"minLength":-2000}}`, "/v/minLength: minimum: got -2000, want 0",
+		},
+	} {
+		assert.Contains(t, echoed(t, tt.keywords, tt.arguments), tt.want+"\n")
+	}
+}
+
+func TestAViolationWritesLengthsAndPositionsWithoutSeparators(t *testing.T) {
+	text := `"` + strings.Repeat("a", 1200) + `"`
+	var numbers []string
+	for i := range 1199 {
+		numbers = append(numbers, fmt.Sprint(i))
+	}
+	list := "[" + strings.Join(numbers, ",") + ",1000]"
+	for _, tt := range []struct{ schema, value, want string }{
+		{`{"maxLength":1000}`, text, "maxLength: got 1200, want 1000"},
+		{`{"minLength":2000000}`, text, "minLength: got 1200, want 2000000"},
+		{`{"maxItems":1000}`, list, "maxItems: got 1200, want 1000"},
+		{`{"minProperties":1000}`, "{}", "minProperties: got 0, want 1000"},
+		{`{"uniqueItems":true}`, list, "items at 1000 and 1199 are equal"},
+		{`{"contains":true,"minContains":2000}`, list, "min 2000 items required to match contains schema, but matched 1200 "},
+		{`{"enum":[1000,2000000.5]}`, "5", "value must be one of 1000, 2000000.5"},
+	} {
+		assert.Contains(t, echoed(t, propertyV(tt.schema), `{"v":`+tt.value+`}`), "/v: "+tt.want)
+	}
+}
+
+func specWithKeywords(keywords string) tool.Spec[json.RawMessage, string] {
+	return tool.Spec[json.RawMessage, string]{
+		Name:       "t",
+		Parameters: json.RawMessage(`{"type":"object",` + keywords + `}`),
+		Run:        func(context.Context, json.RawMessage) (string, error) { return "ok", nil },
+	}
+}
+
+func TestNewAsksToRewriteAPatternThatGoCannotRead(t *testing.T) {
+	for _, pattern := range []string{`^(?!\.)[a-z.]+$`, `^[\u0020-\u007e]+$`, `^.{1,2000}$`, `(unclosed`} {
+		quoted, err := json.Marshal(pattern)
+		require.NoError(t, err)
+		ofValue := propertyV(`{"pattern":` + string(quoted) + `}`)
+		ofNames := `"patternProperties":{` + string(quoted) + `:{}}`
+		for keywords, location := range map[string]string{
+			ofValue:          "/properties/v/pattern",
+			draft7 + ofValue: "/properties/v/pattern",
+			ofNames:          "patternProperties",
+			draft4 + ofNames: "/patternProperties",
+		} {
+			spec := specWithKeywords(keywords)
+			_, err := tool.New(spec)
+			require.ErrorIs(t, err, tool.ErrSpec)
+			assert.ErrorContains(t, err, "rewrite each pattern in the syntax of Go's package regexp")
+			assert.ErrorContains(t, err, "`"+pattern+"` in "+location+" (error parsing regexp: ")
+			assert.NotContains(t, err.Error(), "not valid")
+
+			spec.Unchecked = true
+			assert.Contains(t, string(newTool(t, spec).Parameters), string(quoted))
+		}
+	}
+}
+
+func TestNewNamesAllUnreadablePatternsAndNoOtherMistakeAsOne(t *testing.T) {
+	for range 10 {
+		_, err := tool.New(specWithKeywords(`"properties":{"b":{"pattern":"(?=b)"},"a":{"pattern":"(?=a)"}}`))
+		assert.Regexp(t, "/properties/a/pattern .*; .* /properties/b/pattern ", err)
+	}
+	for _, schema := range []string{`{"pattern":5}`, `{"$ref":"#/missing"}`, `{"$id":"%"}`} {
+		_, err := tool.New(specWithKeywords(propertyV(schema)))
+		require.Error(t, err)
+		assert.NotContains(t, err.Error(), "rewrite")
+	}
+}
