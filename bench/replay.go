@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/keywave-go/keywave/bench/transcript"
+	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool/rules"
 )
@@ -155,7 +156,8 @@ const clearly = 100 * time.Millisecond
 
 // Replay looks for calls that conflict and ran at the same time. It also simulates how the rolling
 // pool, [plan.NewKeyed] and [plan.NewWaves] would have run all calls, at most limit of a message at
-// once. Each call arrives when it did, and takes as long as it did.
+// once. Each call arrives when it did, and takes as long as it did. A limit below 1 means
+// [exec.DefaultLimit], which is 8.
 func Replay(messages []*transcript.Message, limit int) *Report {
 	return ReplaySeq(slices.Values(messages), limit, 0)
 }
@@ -188,6 +190,9 @@ func ReplaySeq(messages iter.Seq[*transcript.Message], limit, keep int) *Report 
 // If a log does not say when calls started, the calls that only read are taken to have started
 // together. So the gain comes out too low if the agent ran those one by one.
 func ReplayWith(messages iter.Seq[*transcript.Message], limit, keep int, declared rules.Rules) *Report {
+	if limit < 1 {
+		limit = exec.DefaultLimit
+	}
 	r := new(Report)
 	tools := newRecordedTools(declared)
 	defer tools.close()

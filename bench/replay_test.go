@@ -40,6 +40,17 @@ func message(file string, calls ...string) *transcript.Message {
 	return m
 }
 
+func TestALimitBelowOneMeansEight(t *testing.T) {
+	eight := slices.Repeat([]string{"read a 0 1"}, 8)
+	nine := slices.Repeat([]string{"read a 0 1"}, 9)
+	messages := []*transcript.Message{message("1", eight...), message("2", nine...)}
+	for limit, want := range map[int]time.Duration{-1: 3 * time.Second, 0: 3 * time.Second, 1: 17 * time.Second} {
+		assert.Equal(t, want, Replay(messages, limit).Waits.Rolling, limit)
+		assert.Equal(t, want, ReplaySeq(slices.Values(messages), limit, 1).Waits.Keyed, limit)
+		assert.Equal(t, want, ReplayWith(slices.Values(messages), limit, 1, nil).Waits.Waves, limit)
+	}
+}
+
 func TestOverlappingEditsAreFound(t *testing.T) {
 	r := Replay([]*transcript.Message{
 		message("1", "edit a 0 2", "edit b 0 2"), // two files
