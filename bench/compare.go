@@ -34,12 +34,11 @@ type Comparison struct {
 // at once, and is the same on every machine. As in package exec, a limit of 1 is serial, whatever
 // the admission.
 //
-// Compare leaves out the cost of planning, and of the look-ups that tools make to find their claims.
-// Slow look-ups can turn a gain into a loss. They do not affect [Comparison.Rolling], because a pool
-// needs none. To include them, measure how long tool.Run takes with your host's options, and divide
-// that by Rolling. The calls really run, so give them disposable data. There is code for this in
-// https://github.com/keywave-go/keywave/blob/main/bench/README.md#your-own-go-tools. A run with
-// exec.Admit(plan.NewRolling) is slower than a real pool, because it makes the look-ups too.
+// The result is a first estimate. Compare leaves out the cost of planning, and of the look-ups that
+// tools make to find their claims, which can turn a gain into a loss. Equal times overstate the
+// gain. Do not take the times from a parallel run, because they include its waits for the store.
+// To measure the gain, run your tools twice, as the package's example TwoRealRuns does: see
+// https://github.com/keywave-go/keywave/blob/main/bench/README.md#your-own-go-tools.
 func Compare(admission func() plan.Admission, limit int, messages ...[]TimedCall) (Comparison, error) {
 	if admission == nil || limit < 1 {
 		return Comparison{}, errors.New("compare: want an admission, and a limit of at least 1")

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/keywave-go/keywave/bench"
-	"github.com/keywave-go/keywave/exec"
 	"github.com/keywave-go/keywave/plan"
 	"github.com/keywave-go/keywave/tool"
 )
@@ -28,28 +27,6 @@ func compareTools(ctx context.Context, tools tool.Tools, calls []tool.Call, take
 		message = append(message, bench.TimedCall{Class: class, Takes: duration})
 	}
 	return bench.Compare(plan.NewWaves, 8, message)
-}
-
-// ratioWithLookups returns the time of waves relative to the pool, and includes the look-ups. It
-// really runs the calls, so the tools must work on disposable data.
-func ratioWithLookups(ctx context.Context, tools tool.Tools, calls []tool.Call, takes map[string]time.Duration, options ...exec.Option) (float64, error) {
-	simulated, err := compareTools(ctx, tools, calls, takes)
-	if err != nil {
-		return 0, err
-	}
-	// That has made the look-ups once. If they are cached, empty the cache here.
-	start := time.Now()
-	results, err := tool.Run(ctx, tools, calls, options...)
-	took := time.Since(start)
-	if err != nil {
-		return 0, err
-	}
-	for _, r := range results {
-		if r.IsError { // a call that fails early would count as a gain
-			return 0, errors.New(r.Text())
-		}
-	}
-	return float64(took) / float64(simulated.Rolling), nil
 }
 
 // Tools in Go need no rules file, because they classify their calls themselves.

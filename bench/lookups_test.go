@@ -2,9 +2,7 @@ package bench_test
 
 import (
 	"context"
-	"errors"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -21,56 +19,25 @@ import (
 
 type orderID struct{ ID string }
 
-// A remoteShop takes a second for each query. Each of its orders has a customer of its own.
-type remoteShop struct {
-	connection chan struct{} // if set, it is a mutex, on which synctest can wait
-
-	queries    atomic.Int32 // that run now
-	overlapped atomic.Bool
-}
-
-var oneSecondEach = map[string]time.Duration{"cancel": time.Second, "cancel_with_tree": time.Second, "read": time.Second}
-
-func (s *remoteShop) query() {
-	if s.connection != nil {
-		s.connection <- struct{}{}
-		defer func() { <-s.connection }()
-	}
-	running := s.queries.Add(1)
-	defer s.queries.Add(-1)
-	if running > 1 {
-		s.overlapped.Store(true)
-	}
-	time.Sleep(time.Second)
-}
-
-func (s *remoteShop) tools(t *testing.T) tool.Tools {
-	run := func(_ context.Context, in orderID) (string, error) {
-		if in.ID == "shipped" {
-			return "", errors.New("the order has been shipped")
-		}
-		s.query()
+// remoteShop returns tools that take a second for each query. Each order has a customer of its own,
+// which a cancellation either looks up, or covers with a tree.
+func remoteShop(t *testing.T, withLookup bool) tool.Tools {
+	run := func(context.Context, orderID) (string, error) {
+		time.Sleep(time.Second)
 		return "ok", nil
 	}
-	withLookup, err := tool.New(tool.Spec[orderID, string]{
-		Name: "cancel",
-		ClassifyContext: func(ctx context.Context, in orderID) (plan.Call, error) {
-			if ctx.Err() != nil {
-				return plan.Call{}, ctx.Err()
-			}
-			s.query()
+	spec := tool.Spec[orderID, string]{Name: "cancel", Run: run}
+	if withLookup {
+		spec.ClassifyContext = func(_ context.Context, in orderID) (plan.Call, error) {
+			time.Sleep(time.Second)
 			return plan.Writes("orders/"+in.ID, "customers/of "+in.ID), nil
-		},
-		Run: run,
-	})
-	require.NoError(t, err)
-	withTree, err := tool.New(tool.Spec[orderID, string]{
-		Name: "cancel_with_tree",
-		Classify: func(in orderID) (plan.Call, error) {
+		}
+	} else {
+		spec.Classify = func(in orderID) (plan.Call, error) {
 			return plan.Join(plan.Writes("orders/"+in.ID), plan.WritesTree("customers")), nil
-		},
-		Run: run,
-	})
+		}
+	}
+	cancel, err := tool.New(spec)
 	require.NoError(t, err)
 	read, err := tool.New(tool.Spec[orderID, string]{
 		Name:     "read",
@@ -78,7 +45,7 @@ func (s *remoteShop) tools(t *testing.T) tool.Tools {
 		Run:      run,
 	})
 	require.NoError(t, err)
-	tools, err := tool.NewSet(withLookup, withTree, read)
+	tools, err := tool.NewSet(cancel, read)
 	require.NoError(t, err)
 	return tools
 }
@@ -90,18 +57,20 @@ func callsOf(name string, ids ...string) (calls []tool.Call) {
 	return calls
 }
 
-func TestTheRecipeChargesOnlyKeywaveForLookups(t *testing.T) {
+func TestOnlyKeywavePaysForLookups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		tools := new(remoteShop).tools(t)
-		ratio := func(calls []tool.Call, options ...exec.Option) float64 {
-			r, err := ratioWithLookups(t.Context(), tools, calls, oneSecondEach, options...)
+		ratio := func(calls []tool.Call, domain ...exec.Option) float64 {
+			shop := host{domain: domain, newTools: func(forPool bool, _ []exec.Option) (tool.Tools, error) {
+				return remoteShop(t, !forPool), nil
+			}}
+			r, err := shop.compareWithPool(t.Context(), [][]tool.Call{calls})
 			require.NoError(t, err)
 			return r
 		}
 		one, two := callsOf("cancel", "1"), callsOf("cancel", "1", "2")
-		inDomain, asThePool := exec.In(exec.NewDomain()), exec.Admit(plan.NewRolling)
+		inDomain := exec.In(exec.NewDomain())
 
-		simulated, err := compareTools(t.Context(), tools, two, oneSecondEach)
+		simulated, err := compareTools(t.Context(), remoteShop(t, true), two, map[string]time.Duration{"cancel": time.Second})
 		require.NoError(t, err)
 		assert.Equal(t, simulated.Rolling/2, simulated.Time, "Compare alone shows a gain")
 		assert.Equal(t, 1.0, ratio(two))
@@ -109,37 +78,6 @@ func TestTheRecipeChargesOnlyKeywaveForLookups(t *testing.T) {
 
 		assert.Equal(t, 2.0, ratio(one))
 		assert.Equal(t, 3.0, ratio(one, inDomain))
-
-		assert.Equal(t, 1.5, ratio(two, asThePool), "it runs the look-ups")
-		assert.Equal(t, 1.0, ratio(callsOf("cancel_with_tree", "1", "2"), asThePool))
-	})
-}
-
-func TestTheRecipeGivesNoRatioAfterAFailureOrACancel(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		tools := new(remoteShop).tools(t)
-		_, err := ratioWithLookups(t.Context(), tools, callsOf("cancel", "1", "shipped"), oneSecondEach)
-		assert.ErrorContains(t, err, "has been shipped")
-
-		ctx, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond)
-		defer cancel()
-		_, err = ratioWithLookups(ctx, tools, callsOf("cancel", "1"), oneSecondEach)
-		assert.ErrorIs(t, err, context.DeadlineExceeded)
-
-		start := time.Now()
-		_, err = ratioWithLookups(ctx, tools, callsOf("cancel", "1"), oneSecondEach)
-		assert.ErrorIs(t, err, context.DeadlineExceeded)
-		assert.Zero(t, time.Since(start), "the first look-up gets the context too")
-	})
-}
-
-func TestOnOneConnectionThePoolTakesTheSumOfTheTimes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		shop := &remoteShop{connection: make(chan struct{}, 1)}
-		reads := callsOf("read", "1", "2", "3", "4")
-		ratio, err := ratioWithLookups(t.Context(), shop.tools(t), reads, oneSecondEach, exec.Admit(plan.NewRolling))
-		require.NoError(t, err)
-		assert.Equal(t, 4.0, ratio, "the pool itself, divided by Rolling")
 	})
 }
 
@@ -153,41 +91,25 @@ func TestALookupDelaysItsWholeMessage(t *testing.T) {
 			}
 		})
 		calls := append(callsOf("read", "1"), callsOf("cancel", "2")...)
-		_, err := tool.Run(t.Context(), new(remoteShop).tools(t), calls, observer)
+		_, err := tool.Run(t.Context(), remoteShop(t, true), calls, observer)
 		require.NoError(t, err)
 		assert.Equal(t, 2*time.Second, readEnded)
 	})
 }
 
 func TestConversationsTakeTurnsWithATreeButNotWithALookup(t *testing.T) {
-	for name, want := range map[string]time.Duration{"cancel": 3 * time.Second, "cancel_with_tree": 5 * time.Second} {
+	for withLookup, want := range map[bool]time.Duration{true: 3 * time.Second, false: 5 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
-			tools, inDomain, start := new(remoteShop).tools(t), exec.In(exec.NewDomain()), time.Now()
+			tools, inDomain, start := remoteShop(t, withLookup), exec.In(exec.NewDomain()), time.Now()
 			var users sync.WaitGroup
 			for _, id := range []string{"1", "2", "3", "4", "5"} {
 				users.Go(func() {
-					_, err := tool.Run(t.Context(), tools, callsOf(name, id), inDomain)
+					_, err := tool.Run(t.Context(), tools, callsOf("cancel", id), inDomain)
 					assert.NoError(t, err)
 				})
 			}
 			users.Wait()
-			assert.Equal(t, want, time.Since(start), name)
-		})
-	}
-}
-
-// The calls conflict, so only their look-ups can overlap.
-func TestLookupsNeedAMutexForASingleConnection(t *testing.T) {
-	for _, hasMutex := range []bool{false, true} {
-		synctest.Test(t, func(t *testing.T) {
-			shop := new(remoteShop)
-			if hasMutex {
-				shop.connection = make(chan struct{}, 1)
-			}
-			results, err := tool.Run(t.Context(), shop.tools(t), callsOf("cancel", "1", "1"), exec.In(exec.NewDomain()))
-			require.NoError(t, err)
-			assert.Equal(t, "ok", results[1].Text())
-			assert.Equal(t, !hasMutex, shop.overlapped.Load())
+			assert.Equal(t, want, time.Since(start), "with a look-up: %v", withLookup)
 		})
 	}
 }
