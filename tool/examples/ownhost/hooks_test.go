@@ -63,10 +63,10 @@ func joinWithFormatter(t *testing.T, w Workspace, isBefore bool, uses plan.Call)
 }
 
 // editAgainIfStale does what a model does if the file has changed since its preview.
-func editAgainIfStale(ctx context.Context, t *testing.T, c *Conversation) {
-	results, err := c.dispatch(ctx, []Call{editNotes})
+func editAgainIfStale(ctx context.Context, t *testing.T, c *Conversation, edit Call) {
+	results, err := c.dispatch(ctx, []Call{edit})
 	if strings.Contains(results[0].Text, "changed since the user saw the preview") {
-		results, err = c.dispatch(ctx, []Call{editNotes})
+		results, err = c.dispatch(ctx, []Call{edit})
 	}
 	assert.NoError(t, err)
 	assert.Equal(t, []string{"edited"}, texts(results))
@@ -75,13 +75,13 @@ func editAgainIfStale(ctx context.Context, t *testing.T, c *Conversation) {
 func TestAFormatterLosesNoEditThatBeginsWhileItRuns(t *testing.T) {
 	for name, scene := range map[string]func(*testing.T, *Conversation){
 		"another conversation": func(t *testing.T, c *Conversation) {
-			time.AfterFunc(time.Second, func() { editAgainIfStale(t.Context(), t, join(c.workspace, 0)) })
+			time.AfterFunc(time.Second, func() { editAgainIfStale(t.Context(), t, join(c.workspace, 0), editNotes) })
 			c.send(t, read)
 		},
 		"a background agent": func(t *testing.T, c *Conversation) {
 			start := c.add("start", inItsMessageOnly, func(ctx context.Context) {
 				detached := exec.Detach(ctx)
-				time.AfterFunc(time.Second, func() { editAgainIfStale(detached, t, c.subAgent("edit")) })
+				time.AfterFunc(time.Second, func() { editAgainIfStale(detached, t, c.subAgent("edit"), editNotes) })
 			})
 			c.send(t, start, read)
 		},
@@ -92,7 +92,7 @@ func TestAFormatterLosesNoEditThatBeginsWhileItRuns(t *testing.T) {
 			_, err := c.dispatch(ctx, []Call{read})
 			assert.ErrorIs(t, err, context.DeadlineExceeded)
 			assert.Equal(t, 6*time.Second, time.Since(start), "the grace period counts once")
-			editAgainIfStale(t.Context(), t, c)
+			editAgainIfStale(t.Context(), t, c, editNotes)
 		},
 	} {
 		for _, isBefore := range []bool{true, false} {
