@@ -89,7 +89,8 @@ func Example_claimsThatNeedAQuery() {
 	// Output: [[0 2] [1]]
 }
 
-// Each tenant may make two calls, and the third one of north is refused.
+// Each tenant may make two calls. The second call of north must wait for the first, so the third
+// starts before it, and uses up the quota.
 func Example_tenantsWithAQuota() {
 	options := []exec.Option{
 		exec.In(exec.NewDomain()), // a new domain for each request would protect nothing
@@ -115,13 +116,13 @@ func Example_tenantsWithAQuota() {
 	north := user{tenant: "north", callsLeft: new(atomic.Int64)}
 	north.callsLeft.Store(2)
 	ctx, tools := north.context(), refundTools()
-	calls := []tool.Call{refundOf("1"), refundOf("1"), refundOf("1")}
+	calls := []tool.Call{refundOf("1"), refundOf("1"), refundOf("3")}
 	results, err := pipeline.Run(ctx, tools, calls, options...)
 	printResults(results, err)
 	// Output:
 	// refunded 1
-	// refunded 1
 	// No calls are left.
+	// refunded 3
 }
 
 func askingPipeline() *tool.Pipeline {

@@ -52,9 +52,9 @@ func askingAbout(names string) policy {
 	}
 }
 
-// runWithLateAnswers allows each question later, with a new pipeline, as after a restart.
-func runWithLateAnswers(t *testing.T, when tool.AskWhen, asked string, calls []tool.Call) []tool.Result {
-	tools := withFinish(t)
+// runWithLateAnswers allows each question later, with a new pipeline, as after a restart. It
+// gives an external call a result in the same way, and returns how many answers it has given.
+func runWithLateAnswers(t *testing.T, tools tool.Tools, when tool.AskWhen, asked string, calls []tool.Call) (results []tool.Result, answers int) {
 	newPipeline := func() *tool.Pipeline {
 		postpone := func(context.Context, tool.Question) (tool.Answer, error) { return tool.Answer{}, tool.ErrPending }
 		return &tool.Pipeline{Policy: nothingAfterTheEnd(askingAbout(asked)), Approve: postpone, AskWhen: when}
@@ -62,15 +62,20 @@ func runWithLateAnswers(t *testing.T, when tool.AskWhen, asked string, calls []t
 	results, err := newPipeline().Run(t.Context(), tools, calls)
 	for errors.Is(err, tool.ErrPending) {
 		open := slices.IndexFunc(results, func(r tool.Result) bool { return r.Pending != nil && r.Pending.Question != "" })
+		question, answer := results[open].Pending, tool.Answer{Allow: true}
+		if question.External {
+			answer = tool.Answer{Result: new(tool.Text("accepted"))}
+		}
+		answers++
 		results, err = newPipeline().Resume(t.Context(), tools, tool.Resumption{
 			Calls:   calls,
 			Results: results,
-			Answers: map[string]tool.Answer{results[open].Pending.Question: {Allow: true}},
+			Answers: map[string]tool.Answer{question.Question: answer},
 			Take:    func(context.Context, []tool.Result) error { return nil },
 		})
 	}
 	require.NoError(t, err)
-	return results
+	return results, answers
 }
 
 func TestNoCallFollowsAFinalCheckEvenWithLateAnswers(t *testing.T) {
@@ -79,7 +84,9 @@ func TestNoCallFollowsAFinalCheckEvenWithLateAnswers(t *testing.T) {
 			for _, asked := range []string{"", "send", "finish", "send finish"} {
 				synctest.Test(t, func(t *testing.T) {
 					end := slices.Index(strings.Fields(message), "finish")
-					results := runWithLateAnswers(t, when, asked, mailsAndFinish(message))
+					results, answers := runWithLateAnswers(t, withFinish(t), when, asked, mailsAndFinish(message))
+					questions := map[string]int{"send": end, "finish": 1, "send finish": end + 1}
+					assert.Equal(t, questions[asked], answers, "%s, %v, %q", message, when, asked)
 					assert.True(t, results[end].EndsTurn)
 					for i, r := range results {
 						assert.Equal(t, i > end, r.Code == tool.Denied, "%s, %v, %q: call %d", message, when, asked, i)
@@ -88,6 +95,29 @@ func TestNoCallFollowsAFinalCheckEvenWithLateAnswers(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestALaterCallStillRunsAfterAnExternalOrNestedFinalCheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tools := mailTools()
+		external := newTool(t, tool.Spec[none, string]{Name: "finish", EndsTurn: true, External: true})
+		require.NoError(t, tools.Swap(nil, external))
+		results, answers := runWithLateAnswers(t, tools, tool.AskEach, "", mailsAndFinish("finish a"))
+		assert.Equal(t, 1, answers)
+		assert.Equal(t, []string{"accepted", "sent"}, texts(results))
+
+		tools = withFinish(t)
+		program := newTool(t, tool.Spec[none, string]{
+			Name: "program", MakesCalls: true,
+			Run: func(ctx context.Context, _ none) (string, error) {
+				inner, err := tool.Run(ctx, tools, mailsAndFinish("finish"))
+				return strings.Join(texts(inner), ""), err
+			},
+		})
+		require.NoError(t, tools.Swap(nil, program))
+		results, _ = runWithLateAnswers(t, tools, tool.AskEach, "", append([]tool.Call{{Name: "program"}}, mailsTo("a")...))
+		assert.Equal(t, []string{"accepted", "sent"}, texts(results))
+	})
 }
 
 func TestAFinalCheckDeniesNothingInOtherMessages(t *testing.T) {
