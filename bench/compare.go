@@ -35,9 +35,10 @@ type Comparison struct {
 // the admission.
 //
 // The result is a first estimate. Compare leaves out the cost of planning, and of the look-ups that
-// tools make to find their claims, which can turn a gain into a loss. Equal times overstate the
-// gain. Do not take the times from a parallel run, because they include its waits for the store.
-// To measure the gain, run your tools twice, as the package's example TwoRealRuns does: see
+// tools make to find their claims, which can turn a gain into a loss. Giving all calls of a tool
+// equal times overstates the gain. Do not take the times from a parallel run, because they include
+// its waits for the store. To measure the gain, run your tools twice, as the package's example
+// TwoRealRuns does: see
 // https://github.com/keywave-go/keywave/blob/main/bench/README.md#your-own-go-tools.
 func Compare(admission func() plan.Admission, limit int, messages ...[]TimedCall) (Comparison, error) {
 	if admission == nil || limit < 1 {

@@ -15,9 +15,10 @@ import (
 
 // A host describes how your program runs its calls.
 type host struct {
-	// newTools returns the tools on fresh, disposable data, with empty caches. Their sub-agents must
-	// run with the options. If forPool is set, the tools claim a tree in place of each slow look-up.
-	newTools func(forPool bool, options []exec.Option) (tool.Tools, error)
+	// newTools returns the tools on fresh, disposable data, with empty caches. If forPool is set,
+	// they claim a tree in place of each slow look-up, and their sub-agents run with
+	// exec.Admit(plan.NewRolling) and without a domain.
+	newTools func(forPool bool) (tool.Tools, error)
 
 	options []exec.Option // such as exec.Limit and exec.Group
 	domain  []exec.Option // exec.In and exec.Tenant, which a pool does not have
@@ -49,7 +50,7 @@ type timedRun struct {
 }
 
 func (h host) run(ctx context.Context, messages [][]tool.Call, forPool bool, options []exec.Option) (timedRun, error) {
-	tools, err := h.newTools(forPool, options)
+	tools, err := h.newTools(forPool)
 	if err != nil {
 		return timedRun{}, err
 	}
@@ -87,7 +88,7 @@ func checkFailures(own, pool [][]tool.Result) error {
 
 // newOrderTools returns a tool that cancels an order and refunds its customer. The sleeps stand for
 // queries.
-func newOrderTools(forPool bool, _ []exec.Option) (tool.Tools, error) {
+func newOrderTools(forPool bool) (tool.Tools, error) {
 	type order struct {
 		ID string `json:"id"`
 	}

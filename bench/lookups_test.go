@@ -60,7 +60,7 @@ func callsOf(name string, ids ...string) (calls []tool.Call) {
 func TestOnlyKeywavePaysForLookups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ratio := func(calls []tool.Call, domain ...exec.Option) float64 {
-			shop := host{domain: domain, newTools: func(forPool bool, _ []exec.Option) (tool.Tools, error) {
+			shop := host{domain: domain, newTools: func(forPool bool) (tool.Tools, error) {
 				return remoteShop(t, !forPool), nil
 			}}
 			r, err := shop.compareWithPool(t.Context(), [][]tool.Call{calls})

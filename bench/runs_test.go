@@ -1,6 +1,7 @@
 package bench_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
 
 	"github.com/keywave-go/keywave/exec"
@@ -28,7 +30,7 @@ const meanTime = 100 * time.Millisecond
 
 // A visit is a call of the shop. It brings its own time, so that all runs do the same work.
 type visit struct {
-	Tool  string // get, bill, ship or cancel; or agent, a sub-agent that ships two orders
+	Tool  string // get, bill, ship or cancel; or agent, a sub-agent that ships three orders
 	Order int    // orders 0 and 1 have the same customer, and so on; negative ones do not exist
 	Takes time.Duration
 }
@@ -37,7 +39,7 @@ func (v visit) onlyReads() bool     { return v.Tool == "get" || v.Tool == "bill"
 func (v visit) needsCustomer() bool { return v.Tool == "bill" || v.Tool == "cancel" }
 
 func (v visit) innerVisits() []visit {
-	return []visit{{"ship", v.Order, v.Takes}, {"ship", v.Order + 1, v.Takes}}
+	return []visit{{"ship", v.Order, v.Takes}, {"ship", v.Order + 1, v.Takes}, {"ship", v.Order + 2, v.Takes}}
 }
 
 func toolCalls(visits []visit) (calls []tool.Call) {
@@ -56,6 +58,8 @@ type setting struct {
 	readsInGroup  bool // the host lets only one read run at a time
 	hasCache      bool // the first use of a customer is slow
 	hasAgents     bool
+	agentsInWaves bool // even in the pool's run
+	limit         int  // of the host, but not of its sub-agents; 0: the default
 	flatKeys      bool // the keys of customers form no tree
 }
 
@@ -125,7 +129,7 @@ func (s *store) uses(v visit, withTree bool) plan.Call {
 }
 
 // tools returns tools that check their claims before each query.
-func (s *store) tools(forPool bool, options []exec.Option) (tool.Tools, error) {
+func (s *store) tools(forPool bool) (tool.Tools, error) {
 	set, err := tool.NewSet()
 	if err != nil {
 		return nil, err
@@ -142,8 +146,7 @@ func (s *store) tools(forPool bool, options []exec.Option) (tool.Tools, error) {
 		case name == "agent":
 			spec.MakesCalls = true
 			spec.Run = func(ctx context.Context, v visit) (string, error) {
-				_, err := tool.Run(ctx, set, toolCalls(v.innerVisits()), options...)
-				return "ok", err
+				return s.runAgent(ctx, set, v, forPool)
 			}
 		case forPool || !(visit{Tool: name}).needsCustomer():
 			spec.Classify = func(v visit) (plan.Call, error) { return s.uses(v, true), nil }
@@ -163,43 +166,59 @@ func (s *store) tools(forPool bool, options []exec.Option) (tool.Tools, error) {
 	return set, nil
 }
 
+func (s *store) runAgent(ctx context.Context, tools tool.Tools, v visit, forPool bool) (string, error) {
+	var options []exec.Option
+	if forPool && !s.agentsInWaves {
+		options = append(options, exec.Admit(plan.NewRolling))
+	}
+	results, err := tool.Run(ctx, tools, toolCalls(v.innerVisits()), options...)
+	for _, r := range results {
+		if r.IsError {
+			return "", errors.New(r.Text())
+		}
+	}
+	return "ok", err
+}
+
 func (s setting) newHost() host {
 	h := host{domain: []exec.Option{
 		exec.In(exec.NewDomain()),
 		exec.Tenant(func(context.Context) (string, error) { return "north", nil }),
 	}}
-	h.newTools = func(forPool bool, options []exec.Option) (tool.Tools, error) {
-		return s.newStore().tools(forPool, options)
+	h.newTools = func(forPool bool) (tool.Tools, error) { return s.newStore().tools(forPool) }
+	if s.limit > 0 {
+		h.options = append(h.options, exec.Limit(s.limit))
 	}
 	if s.readsInGroup {
-		h.options = []exec.Option{exec.Group(semaphore.NewWeighted(1), "get", "bill")}
+		h.options = append(h.options, exec.Group(semaphore.NewWeighted(1), "get", "bill"))
 	}
 	return h
 }
 
-// runInPool is a rolling pool without keywave. No message here reaches a limit of 8.
+// runInPool is a rolling pool without keywave.
 func (s *store) runInPool(message []visit) {
-	var reads sync.WaitGroup
+	var reads errgroup.Group
+	reads.SetLimit(cmp.Or(s.limit, 8))
 	for _, v := range message {
 		if v.onlyReads() && !s.readsInGroup {
-			reads.Go(func() { _ = s.query(v, v.Takes) })
+			reads.Go(func() error { return s.query(v, v.Takes) })
 			continue
 		}
-		reads.Wait()
+		_ = reads.Wait()
 		if v.Tool == "agent" {
 			s.runInPool(v.innerVisits())
 		} else {
 			_ = s.query(v, v.Takes)
 		}
 	}
-	reads.Wait()
+	_ = reads.Wait()
 }
 
 // trueRatio divides keywave's time by that of runInPool. It uses nothing of the example.
 func (s setting) trueRatio(t *testing.T, messages [][]visit) float64 {
 	h := s.newHost()
 	options := slices.Concat(h.options, h.domain)
-	tools, err := s.newStore().tools(false, options)
+	tools, err := s.newStore().tools(false)
 	require.NoError(t, err)
 	start := time.Now()
 	for _, message := range messages {
@@ -235,6 +254,7 @@ func TestTwoRealRunsGiveTheRatioToARealPool(t *testing.T) {
 		"one connection": {lookup: lookup, spread: 0.5, oneConnection: true},
 		"a cache":        {lookup: lookup, hasCache: true},
 		"sub-agents":     {lookup: lookup, spread: 0.5, hasAgents: true},
+		"a limit":        {lookup: lookup, hasAgents: true, limit: 2},
 		"a group":        {spread: 0.5, readsInGroup: true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -258,12 +278,11 @@ func TestEachRuleForThePoolsRunMatters(t *testing.T) {
 		}},
 		"empty caches": {warm.setting, func(h *host) { h.newTools = warm.tools }},
 		"also in sub-agents": {setting{hasAgents: true}, func(h *host) {
-			newTools := h.newTools
-			h.newTools = func(forPool bool, _ []exec.Option) (tool.Tools, error) { return newTools(forPool, nil) }
+			*h = setting{hasAgents: true, agentsInWaves: true}.newHost()
 		}},
 		"no look-ups": {setting{lookup: meanTime}, func(h *host) {
 			newTools := h.newTools
-			h.newTools = func(_ bool, options []exec.Option) (tool.Tools, error) { return newTools(false, options) }
+			h.newTools = func(bool) (tool.Tools, error) { return newTools(false) }
 		}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -289,13 +308,13 @@ func TestTwoRealRunsGiveARatioOnlyIfTheSameCallsFail(t *testing.T) {
 		assert.ErrorContains(t, err, `call 3 of message 2 has failed in only one run: keywave gave "ok", and the pool`)
 		assert.ErrorContains(t, err, "customers:0")
 
-		ownFails := host{newTools: func(forPool bool, options []exec.Option) (tool.Tools, error) {
-			return setting{flatKeys: true}.newStore().tools(!forPool, options)
+		ownFails := host{newTools: func(forPool bool) (tool.Tools, error) {
+			return setting{flatKeys: true}.newStore().tools(!forPool)
 		}}
 		_, err = ownFails.compareVisits(t.Context(), []visit{get, bill})
 		assert.ErrorContains(t, err, `and the pool "ok"`)
 
-		for _, messages := range [][][]visit{nil, {{}}, {{missing}}} {
+		for _, messages := range [][][]visit{nil, {{}}, {{missing}}, {{{"agent", -1, meanTime}}}} {
 			_, err = setting{}.newHost().compareVisits(t.Context(), messages...)
 			assert.ErrorContains(t, err, "no call has succeeded")
 		}
@@ -318,7 +337,7 @@ func TestEqualTimesOverstateTheGain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := setting{spread: 1}
 		messages := s.drawMessages()
-		tools, err := s.newStore().tools(true, nil) // without look-ups, so that only the times differ
+		tools, err := s.newStore().tools(true) // without look-ups, so that only the times differ
 		require.NoError(t, err)
 		takes := map[string]time.Duration{"get": meanTime, "bill": meanTime, "ship": meanTime, "cancel": meanTime}
 		var waves, pool time.Duration
@@ -328,9 +347,7 @@ func TestEqualTimesOverstateTheGain(t *testing.T) {
 			waves += simulated.Time
 			pool += simulated.Rolling
 		}
-		withoutLookups := host{newTools: func(_ bool, options []exec.Option) (tool.Tools, error) {
-			return s.newStore().tools(true, options)
-		}}
+		withoutLookups := host{newTools: func(bool) (tool.Tools, error) { return s.newStore().tools(true) }}
 		measured, err := withoutLookups.compareVisits(t.Context(), messages...)
 		require.NoError(t, err)
 		assert.Less(t, float64(waves)/float64(pool), measured-0.05)
