@@ -29,7 +29,7 @@ func TestAViolationQuotesANumberAndItsBoundAsTheyWereWritten(t *testing.T) {
 		{"minimum", "-1e-7", "-2.50E-7"},
 		{"exclusiveMaximum", "1234.5", "1999.99"},
 		{"exclusiveMinimum", "1000", "1000"},
-		{"multipleOf", "0.0001", "1234.00001"},
+		{"multipleOf", "0.00001", "1234.000001"},
 		// As float64, these pairs are equal, or out of range.
 		{"maximum", "9007199254740992", "9007199254740993"},
 		{"maximum", long + "1", long + "2"},
@@ -43,10 +43,24 @@ func TestAViolationQuotesANumberAndItsBoundAsTheyWereWritten(t *testing.T) {
 	}
 }
 
+func TestAViolationCutsOnlyABoundThatIsLongerThanAnyArgument(t *testing.T) {
+	longest := strings.Repeat("9", 1000)
+	got := echoed(t, propertyV(`{"exclusiveMinimum":`+longest+`}`), `{"v":`+longest+`}`)
+	assert.Contains(t, got, "got "+longest+", want "+longest+"\n")
+	got = echoed(t, propertyV(`{"minimum":`+longest+`9}`), `{"v":`+longest+`}`)
+	assert.Contains(t, got, "got "+longest+", want "+longest+"…\n")
+}
+
 func TestAViolationFindsItsBoundInAnyPartOfASchema(t *testing.T) {
 	const bounded = `{"maximum":2500.5}`
 	for _, tt := range []struct{ keywords, arguments, want string }{
 		{propertyV(`{"items":` + bounded + `}`), `{"v":[1,3000]}`, "/v/1: maximum: got 3000, want 2500.5"},
+		// The validator reports the wrong position for an item after a tuple.
+		{propertyV(`{"prefixItems":[{}],"items":` + bounded + `}`), `{"v":[7,3000.25]}`, "maximum: got 3000.25, want 2500.5"},
+		{
+			draft7 + propertyV(`{"items":[{}],"additionalItems":`+bounded+`}`),
+			`{"v":["label",9007199254740993]}`, "maximum: got 9007199254740993, want 2500.5",
+		},
 		{propertyV(`{"anyOf":[{"type":"null"},` + bounded + `]}`), `{"v":3000}`, "/v: maximum: got 3000, want 2500.5"},
 		{`"properties":{"a/b ~%é":` + bounded + `}`, `{"a/b ~%é":3000}`, "maximum: got 3000, want 2500.5"},
 		{
@@ -99,19 +113,22 @@ func TestNewAsksToRewriteAPatternThatGoCannotRead(t *testing.T) {
 		quoted, err := json.Marshal(pattern)
 		require.NoError(t, err)
 		ofValue := propertyV(`{"pattern":` + string(quoted) + `}`)
-		ofNames := `"patternProperties":{` + string(quoted) + `:{}}`
+		ofNames := propertyV(`{"patternProperties":{` + string(quoted) + `:{}}}`)
+		elsewhere := `"components":{"name":{"pattern":` + string(quoted) + `}},` + propertyV(`{"$ref":"#/components/name"}`)
 		for keywords, location := range map[string]string{
 			ofValue:          "/properties/v/pattern",
 			draft7 + ofValue: "/properties/v/pattern",
-			ofNames:          "patternProperties",
-			draft4 + ofNames: "/patternProperties",
+			ofNames:          "/properties/v",
+			draft4 + ofNames: "/properties/v/patternProperties",
+			elsewhere:        "/components/name",
 		} {
 			spec := specWithKeywords(keywords)
 			_, err := tool.New(spec)
 			require.ErrorIs(t, err, tool.ErrSpec)
-			assert.ErrorContains(t, err, "rewrite each pattern in the syntax of Go's package regexp")
-			assert.ErrorContains(t, err, "`"+pattern+"` in "+location+" (error parsing regexp: ")
-			assert.NotContains(t, err.Error(), "not valid")
+			assert.ErrorContains(t, err, "the pattern `"+pattern+"` must be rewritten in Go's syntax")
+			assert.ErrorContains(t, err, "error parsing regexp: ")
+			assert.ErrorContains(t, err, location)
+			assert.NotContains(t, err.Error(), "valid regex")
 
 			spec.Unchecked = true
 			assert.Contains(t, string(newTool(t, spec).Parameters), string(quoted))
@@ -119,14 +136,14 @@ func TestNewAsksToRewriteAPatternThatGoCannotRead(t *testing.T) {
 	}
 }
 
-func TestNewNamesAllUnreadablePatternsAndNoOtherMistakeAsOne(t *testing.T) {
-	for range 10 {
-		_, err := tool.New(specWithKeywords(`"properties":{"b":{"pattern":"(?=b)"},"a":{"pattern":"(?=a)"}}`))
-		assert.Regexp(t, "/properties/a/pattern .*; .* /properties/b/pattern ", err)
+func TestNewStillNamesOtherMistakesOfASchema(t *testing.T) {
+	_, err := tool.New(specWithKeywords(`"properties":{"a":{"pattern":"(?=a)"},"b":{"pattern":"(?=b)","type":"strng"}}`))
+	for _, want := range []string{"`(?=a)` must be rewritten", "`(?=b)` must be rewritten", "/properties/b/type"} {
+		assert.ErrorContains(t, err, want)
 	}
-	for _, schema := range []string{`{"pattern":5}`, `{"$ref":"#/missing"}`, `{"$id":"%"}`} {
-		_, err := tool.New(specWithKeywords(propertyV(schema)))
+	for _, keywords := range []string{`"pattern":5`, `"$ref":"#/missing"`, `"$ref":"\\"`} {
+		_, err := tool.New(specWithKeywords(keywords))
 		require.Error(t, err)
-		assert.NotContains(t, err.Error(), "rewrite")
+		assert.NotContains(t, err.Error(), "rewritten")
 	}
 }

@@ -37,15 +37,15 @@ func appendInnermost(
 func (c *Compiled) describe(e *jsonschema.ValidationError, arguments any) string {
 	switch k := e.ErrorKind.(type) {
 	case *kind.Minimum:
-		return c.describeNumber(e, arguments, k.Want)
+		return c.describeNumber(e, arguments, k.Got, k.Want)
 	case *kind.Maximum:
-		return c.describeNumber(e, arguments, k.Want)
+		return c.describeNumber(e, arguments, k.Got, k.Want)
 	case *kind.ExclusiveMinimum:
-		return c.describeNumber(e, arguments, k.Want)
+		return c.describeNumber(e, arguments, k.Got, k.Want)
 	case *kind.ExclusiveMaximum:
-		return c.describeNumber(e, arguments, k.Want)
+		return c.describeNumber(e, arguments, k.Got, k.Want)
 	case *kind.MultipleOf:
-		return c.describeNumber(e, arguments, k.Want)
+		return c.describeNumber(e, arguments, k.Got, k.Want)
 	case *kind.AdditionalProperties: // this list and the next come from maps
 		slices.Sort(k.Properties)
 	case *kind.Required:
@@ -57,23 +57,43 @@ func (c *Compiled) describe(e *jsonschema.ValidationError, arguments any) string
 // describeNumber quotes a number and its bound as the arguments and the schema have them. The
 // validator rounds both, so two numbers could read the same, and computing the exact digits of a
 // bound such as 1e999999 is slow.
-//
-// The text is not cut, because the last digit can be the one that differs. rawjson.Check has
-// limited the length of the argument.
-func (c *Compiled) describeNumber(e *jsonschema.ValidationError, arguments any, bound *big.Rat) string {
+func (c *Compiled) describeNumber(e *jsonschema.ValidationError, arguments any, value, bound *big.Rat) string {
 	keyword := e.ErrorKind.KeywordPath()[0]
-	got := as[json.Number](valueAt(arguments, e.InstanceLocation))
-	keywords := keywordsAt(c.source, e.SchemaURL)
-	written := keywords[keyword]
-	if written == true { // in draft 4, exclusiveMinimum is a flag beside minimum
-		inclusive := strings.ToLower(strings.TrimPrefix(keyword, "exclusive"))
-		written = keywords[inclusive]
-	}
-	want, found := written.(json.Number)
-	if !found { // the schema refers to that of a draft, whose bounds are small integers
-		want = json.Number(bound.RatString())
-	}
+	got := quoteArgument(valueAt(arguments, e.InstanceLocation), value)
+	want := quoteBound(keywordsAt(c.source, e.SchemaURL), keyword, bound)
 	return fmt.Sprintf("%s: got %s, want %s", keyword, got, want)
+}
+
+// quoteArgument returns the text that was found in the arguments, if that is the value. It can be
+// another item, because version 6.0.2 of the validator counts those after a tuple from 0.
+func quoteArgument(found any, value *big.Rat) string {
+	written := as[json.Number](found)
+	parsed := number(jsontext.Value(written))
+	if parsed == nil || parsed.Cmp(value) != 0 {
+		return decimal(value)
+	}
+	return string(written)
+}
+
+// quoteBound returns the text of a keyword's bound.
+func quoteBound(keywords Shape, keyword string, bound *big.Rat) string {
+	if keywords[keyword] == true { // in draft 4, exclusiveMinimum is a flag beside minimum
+		keyword = strings.ToLower(strings.TrimPrefix(keyword, "exclusive"))
+	}
+	written, found := keywords[keyword].(json.Number)
+	if !found { // the schema refers to that of a draft, whose bounds are small
+		return decimal(bound)
+	}
+	// The last digit can be the one that differs. So a bound is cut only if it is longer than any
+	// argument that rawjson.Check accepts.
+	const longestArgument = 1000
+	return clip.Shorten(string(written), longestArgument)
+}
+
+// decimal returns all digits of a number that was read from JSON.
+func decimal(n *big.Rat) string {
+	places, _ := n.FloatPrec()
+	return n.FloatString(places)
 }
 
 // pathTo returns the start of a JSON pointer. It reads no more names than it shows, because
