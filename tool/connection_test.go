@@ -19,13 +19,16 @@ import (
 
 // These tests check the advice on a single connection in step 2 of DECLARING.md.
 
-// A slowBank takes a second for each statement.
+// A slowBank takes a second for each statement. Like package sql, it starts none after a cancel.
 type slowBank struct {
 	running, debits, credits atomic.Int32
 	overlapped               atomic.Bool
 }
 
-func (b *slowBank) execute(statement string) {
+func (b *slowBank) execute(ctx context.Context, statement string) error {
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
 	running := b.running.Add(1)
 	defer b.running.Add(-1)
 	if running > 1 {
@@ -38,17 +41,14 @@ func (b *slowBank) execute(statement string) {
 	case "credit":
 		b.credits.Add(1)
 	}
+	return nil
 }
 
 func (b *slowBank) connect(permits int64) singleConnection {
 	return singleConnection{inUse: semaphore.NewWeighted(permits), execute: b.execute}
 }
 
-func transferTool(t *testing.T, c singleConnection) *tool.Tool {
-	transfer, err := c.transferTool()
-	require.NoError(t, err)
-	return transfer
-}
+func transferTool(t *testing.T, c singleConnection) *tool.Tool { return newTool(t, c.spec()) }
 
 // sendTwice sends two calls of a tool, stops them after a while, and returns how long the stop took.
 func sendTwice(t *testing.T, transfer *tool.Tool, stopAt time.Duration, options ...exec.Option) time.Duration {
@@ -81,36 +81,39 @@ func TestALookupThatWaitsForTheConnectionDelaysNoStop(t *testing.T) {
 		grace := exec.GracePeriod(5 * time.Second)
 		assert.Zero(t, sendTwice(t, transferTool(t, connection), time.Second, grace))
 
-		withMutex := newTool(t, tool.Spec[none, string]{
-			Name: "control",
-			ClassifyContext: func(ctx context.Context, _ none) (plan.Call, error) {
-				return plan.Free(), connection.use(context.WithoutCancel(ctx))
-			},
-			Run: func(context.Context, none) (string, error) { return "", nil },
-		})
-		assert.Greater(t, sendTwice(t, withMutex, time.Second, grace), 9*time.Minute)
+		withMutex := connection.spec()
+		withMutex.ClassifyContext = func(ctx context.Context, in struct{}) (plan.Call, error) {
+			return connection.findAccounts(context.WithoutCancel(ctx), in)
+		}
+		assert.Greater(t, sendTwice(t, newTool(t, withMutex), time.Second, grace), 9*time.Minute)
 	})
 }
 
 func TestAStopLeavesNoTransferHalfDone(t *testing.T) {
 	acquiringTwice := func(t *testing.T, c singleConnection) *tool.Tool {
-		return newTool(t, tool.Spec[none, string]{
-			Name: "control",
-			Run: func(ctx context.Context, _ none) (string, error) {
-				if err := c.use(ctx, "debit"); err != nil {
+		spec := c.spec()
+		spec.Run = func(ctx context.Context, _ struct{}) (string, error) {
+			for _, statement := range []string{"debit", "credit"} {
+				if err := c.inUse.Acquire(ctx, 1); err != nil {
 					return "", err
 				}
-				return "transferred", c.use(ctx, "credit")
-			},
-		})
+				assert.NoError(t, c.execute(context.WithoutCancel(ctx), statement))
+				c.inUse.Release(1)
+			}
+			return "transferred", nil
+		}
+		return newTool(t, spec)
 	}
-	halfDone := func(newTransfer func(*testing.T, singleConnection) *tool.Tool) (count int) {
+	halfDone := func(newTransfer func(*testing.T, singleConnection) *tool.Tool, otherBegins time.Duration) (count int) {
 		for stopAt := 500 * time.Millisecond; stopAt < 20*time.Second; stopAt += time.Second {
 			synctest.Test(t, func(t *testing.T) {
 				bank, inDomain := new(slowBank), exec.In(exec.NewDomain())
 				transfer := newTransfer(t, bank.connect(1))
 				var otherUser sync.WaitGroup
-				otherUser.Go(func() { sendTwice(t, transfer, time.Hour, inDomain) })
+				otherUser.Go(func() {
+					time.Sleep(otherBegins)
+					sendTwice(t, transfer, time.Hour, inDomain)
+				})
 				sendTwice(t, transfer, stopAt, inDomain)
 				otherUser.Wait()
 				assert.False(t, bank.overlapped.Load())
@@ -120,6 +123,8 @@ func TestAStopLeavesNoTransferHalfDone(t *testing.T) {
 		}
 		return count
 	}
-	assert.Zero(t, halfDone(transferTool))
-	assert.Positive(t, halfDone(acquiringTwice))
+	assert.Zero(t, halfDone(transferTool, 0))
+	// When the other user comes later, the time of each debit is fixed, so some stop must hit one.
+	assert.Zero(t, halfDone(transferTool, time.Minute))
+	assert.Positive(t, halfDone(acquiringTwice, time.Minute))
 }

@@ -14,43 +14,50 @@ import (
 // A singleConnection lets look-ups and bodies take turns at a store.
 type singleConnection struct {
 	inUse   *semaphore.Weighted // of size 1; unlike a mutex, it ends a wait when the call is stopped
-	execute func(statement string)
+	execute func(ctx context.Context, statement string) error
 }
 
-// use runs statements without giving up the connection in between. If it acquired the connection
-// for each of them, a stop could end the second wait, after the first statement has run.
-func (c singleConnection) use(ctx context.Context, statements ...string) error {
+func (c singleConnection) findAccounts(ctx context.Context, _ struct{}) (plan.Call, error) {
 	if err := c.inUse.Acquire(ctx, 1); err != nil {
-		return err
+		return plan.Call{}, err
 	}
 	defer c.inUse.Release(1)
-	for _, statement := range statements {
-		c.execute(statement)
-	}
-	return nil
+	err := c.execute(ctx, "find the accounts")
+	return plan.Writes("accounts/1", "accounts/2"), err
 }
 
-func (c singleConnection) transferTool() (*tool.Tool, error) {
-	return tool.New(tool.Spec[struct{}, string]{
-		Name: "transfer",
-		ClassifyContext: func(ctx context.Context, _ struct{}) (plan.Call, error) {
-			err := c.use(ctx, "find the accounts")
-			return plan.Writes("accounts/1", "accounts/2"), err
-		},
-		Run: func(ctx context.Context, _ struct{}) (string, error) {
-			err := c.use(ctx, "debit", "credit")
-			return "transferred", err
-		},
-	})
+// transfer acquires the connection only once. A stop could end a second wait, after the debit.
+func (c singleConnection) transfer(ctx context.Context, _ struct{}) (string, error) {
+	if err := c.inUse.Acquire(ctx, 1); err != nil {
+		return "", err
+	}
+	defer c.inUse.Release(1)
+	// Finish both statements even after a stop. This also drops the call's deadline, so a real
+	// store needs a timeout of its own. A transaction that is rolled back would do as well.
+	ctx = context.WithoutCancel(ctx)
+	if err := c.execute(ctx, "debit"); err != nil {
+		return "", err
+	}
+	if err := c.execute(ctx, "credit"); err != nil {
+		return "", err
+	}
+	return "transferred", nil
+}
+
+func (c singleConnection) spec() tool.Spec[struct{}, string] {
+	return tool.Spec[struct{}, string]{Name: "transfer", ClassifyContext: c.findAccounts, Run: c.transfer}
 }
 
 // How do look-ups and bodies share a store that has only one connection?
 func ExampleSpec_oneConnection() {
 	connection := singleConnection{
-		inUse:   semaphore.NewWeighted(1),
-		execute: func(statement string) { fmt.Println(statement) },
+		inUse: semaphore.NewWeighted(1),
+		execute: func(_ context.Context, statement string) error {
+			fmt.Println(statement)
+			return nil
+		},
 	}
-	transfer, err := connection.transferTool()
+	transfer, err := tool.New(connection.spec())
 	if err != nil {
 		log.Fatal(err)
 	}

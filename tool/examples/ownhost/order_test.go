@@ -315,7 +315,6 @@ func TestAHookTurnsOffNoCheckAgainstAnotherConversation(t *testing.T) {
 	}{
 		{order{"hooks", "question"}, edits, inSecondStep, "has changed", func(p *orderedPort) { p.inRun = nil }},
 		{order{"question", "hooks"}, edits, inFirstStep, "has changed", withoutRepeat},
-		{order{"question", "hooks"}, locks, inFirstStep, "edited", withoutRepeat},
 		{order{"lock", "question", "hooks"}, locks, inFirstStep, "locked", withoutRepeat},
 		{order{"lock", "question", "hooks"}, locks, inSecondStep, "has changed", withoutVersion},
 		{order{"lock", "hooks", "question"}, locks, inSecondStep, "has changed", withVersionOfTarget},
@@ -323,11 +322,21 @@ func TestAHookTurnsOffNoCheckAgainstAnotherConversation(t *testing.T) {
 		port := tt.order.byTheGuide()
 		got := auditedEdit.besideAnEdit(t, w, port, tt.theirs, tt.at)
 		assert.Contains(t, got.Results[0].Text, tt.want, "%v at %v", tt.order, tt.at)
-		assert.Equal(t, tt.want == "edited", strings.Contains(got.Files[0], "m.0"), "%v at %v", tt.order, tt.at)
+		assert.NotContains(t, got.Files[0], "m.0", "%v at %v", tt.order, tt.at)
 
 		tt.spoil(&port)
 		got = auditedEdit.besideAnEdit(t, w, port, tt.theirs, tt.at)
 		assert.Contains(t, got.Files[0], "m.0", "the control of %v at %v", tt.order, tt.at)
+	}
+}
+
+func TestTheVersionIsThatOfTheRewrittenCall(t *testing.T) {
+	w, port := newWorkspace(t), order{"question", "hooks"}.byTheGuide()
+	redirected := auditedEdit
+	redirected.Before = []drawnHook{{Tools: []string{"edit"}, Effect: "redirect", File: "b"}}
+	for file, want := range map[string]string{"a": "edited", "b": "has changed"} {
+		got := redirected.besideAnEdit(t, w, port, Args{file, "theirs"}, 1500*time.Millisecond)
+		assert.Contains(t, got.Results[0].Text, want, "they edit %s during the hook", file)
 	}
 }
 
