@@ -52,24 +52,25 @@ func TestAViolationCutsOnlyABoundThatIsLongerThanAnyArgument(t *testing.T) {
 }
 
 func TestAViolationFindsItsBoundInAnyPartOfASchema(t *testing.T) {
-	const bounded = `{"maximum":2500.5}`
+	// A bound that was not found would be written as 2500.
+	const bounded = `{"maximum":25e2}`
 	for _, tt := range []struct{ keywords, arguments, want string }{
-		{propertyV(`{"items":` + bounded + `}`), `{"v":[1,3000]}`, "/v/1: maximum: got 3000, want 2500.5"},
+		{propertyV(`{"items":` + bounded + `}`), `{"v":[1,3000]}`, "/v/1: maximum: got 3000, want 25e2"},
 		// The validator reports the wrong position for an item after a tuple.
-		{propertyV(`{"prefixItems":[{}],"items":` + bounded + `}`), `{"v":[7,3000.25]}`, "maximum: got 3000.25, want 2500.5"},
+		{propertyV(`{"prefixItems":[{}],"items":` + bounded + `}`), `{"v":[7,3000.25]}`, "maximum: got 3000.25, want 25e2"},
 		{
 			draft7 + propertyV(`{"items":[{}],"additionalItems":`+bounded+`}`),
-			`{"v":["label",9007199254740993]}`, "maximum: got 9007199254740993, want 2500.5",
+			`{"v":["label",9007199254740993]}`, "maximum: got 9007199254740993, want 25e2",
 		},
-		{propertyV(`{"anyOf":[{"type":"null"},` + bounded + `]}`), `{"v":3000}`, "/v: maximum: got 3000, want 2500.5"},
-		{`"properties":{"a/b ~%é":` + bounded + `}`, `{"a/b ~%é":3000}`, "maximum: got 3000, want 2500.5"},
+		{propertyV(`{"anyOf":[{"type":"null"},` + bounded + `]}`), `{"v":3000}`, "/v: maximum: got 3000, want 25e2"},
+		{`"properties":{"a/b ~%é":` + bounded + `}`, `{"a/b ~%é":3000}`, "maximum: got 3000, want 25e2"},
 		{
-			`"$id":"https://example.com/a","$defs":{"n":{"$id":"n","maximum":2500.5}},` + propertyV(`{"$ref":"n"}`),
-			`{"v":3000}`, "/v: maximum: got 3000, want 2500.5",
+			`"$id":"https://example.com/a","$defs":{"n":{"$id":"n","maximum":25e2}},` + propertyV(`{"$ref":"n"}`),
+			`{"v":3000}`, "/v: maximum: got 3000, want 25e2",
 		},
 		{
-			draft4 + propertyV(`{"minimum":2500.5,"exclusiveMinimum":true}`),
-			`{"v":2000}`, "/v: exclusiveMinimum: got 2000, want 2500.5",
+			draft4 + propertyV(`{"minimum":25e2,"exclusiveMinimum":true}`),
+			`{"v":2000}`, "/v: exclusiveMinimum: got 2000, want 25e2",
 		},
 		{
 			propertyV(`{"$ref":"https://json-schema.org/draft/2020-12/schema"}`),
