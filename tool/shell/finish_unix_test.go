@@ -19,18 +19,22 @@ import (
 // do so before a real timeout.
 func TestACommandThatFinishesWhileItsHostIsStoppedHasNotTimedOut(t *testing.T) {
 	t.Parallel()
-	unread, output := io.Pipe() // keeps Wait from returning before the timeout is noticed
+	unread, output := io.Pipe() // keeps wait from returning before the timeout is noticed
+	pipe, err := newOutputPipe(output)
+	require.NoError(t, err)
+	defer pipe.close()
 	cmd := exec.Command("bash", "-c", "printf finished")
-	cmd.Stdout = output
+	cmd.Stdout = pipe.writeEnd
 	processes, err := group.Start(cmd, group.Detached)
 	require.NoError(t, err)
 	defer processes.Close()
+	require.NoError(t, pipe.writeEnd.Close())
 	hasEnded := func() bool { return !processes.Running() }
 	require.Eventually(t, hasEnded, time.Minute, 10*time.Millisecond)
 
 	time.AfterFunc(100*time.Millisecond, func() { io.Copy(io.Discard, unread) })
 	defer output.Close()
-	timedOut, err := wait(t.Context(), cmd, processes, 0)
+	timedOut, err := wait(t.Context(), cmd, pipe, processes, 0)
 	require.NoError(t, err)
 	assert.False(t, timedOut)
 }

@@ -19,13 +19,19 @@ import (
 // run runs a command, and ends all processes that it has started.
 func run(ctx context.Context, bash, dir, command string, o options) (output, error) {
 	text := new(capture)
+	pipe, err := newOutputPipe(text)
+	if err != nil {
+		return output{}, err
+	}
+	defer pipe.close()
 	cmd := bashCommand(bash, command)
 	cmd.Dir, cmd.Env = dir, append(environment(), machine.Env()...)
 	cmd.Env = append(cmd.Env, "PWD="+bashPath(dir)) // bash believes a PWD with links
 	cmd.Env = append(cmd.Env, o.env...)
-	cmd.Stdout, cmd.Stderr = text, text
-	cmd.WaitDelay = group.Grace
+	cmd.Stdout, cmd.Stderr = pipe.writeEnd, pipe.writeEnd
+	cmd.WaitDelay = group.Grace // on Windows, Wait also waits until the command is copied to stdin
 	processes, unwatch, err := start(ctx, cmd, o.leaseTime)
+	pipe.writeEnd.Close() // the command has its own copy, and ours would keep the output from ending
 	if errors.Is(err, syscall.E2BIG) {
 		return output{}, fmt.Errorf("the command has %d bytes, which is too long: %s; "+
 			"write long texts to a file first, or use several commands", len(command), commandLimits)
@@ -38,10 +44,11 @@ func run(ctx context.Context, bash, dir, command string, o options) (output, err
 		return output{}, err
 	}
 	stop := text.report(ctx)
-	interrupted, err := wait(ctx, cmd, processes, o.timeout)
+	interrupted, err := wait(ctx, cmd, pipe, processes, o.timeout)
 	out := output{ExitCode: cmd.ProcessState.ExitCode(), TimedOut: interrupted}
 	out.KilledBackground = !interrupted && processes.Lingers()
 	processes.Close()
+	pipe.close() // not before Lingers, which would miss a job that has died of the closed pipe
 	killed := unwatch()
 	stop()
 	out.Output, out.condensed = text.result()
@@ -80,10 +87,21 @@ func start(ctx context.Context, cmd *osexec.Cmd, lease time.Duration) (*group.Gr
 	return processes, func() bool { return false }, err
 }
 
-// wait waits for a command, and reports whether the timeout or a cancel has interrupted it.
-func wait(ctx context.Context, cmd *osexec.Cmd, processes *group.Group, timeout time.Duration) (bool, error) {
+// wait waits for a command and its output, and reports whether the timeout or a cancel has
+// interrupted it.
+func wait(
+	ctx context.Context,
+	cmd *osexec.Cmd,
+	pipe *outputPipe,
+	processes *group.Group,
+	timeout time.Duration,
+) (bool, error) {
 	exited := make(chan error, 1)
-	go func() { exited <- cmd.Wait() }()
+	go func() {
+		err := cmd.Wait()
+		pipe.awaitWriters()
+		exited <- err
+	}()
 	select {
 	case err := <-exited:
 		return false, err
