@@ -42,6 +42,8 @@ func TestNullIsAcceptedWhereASchemaIsNullable(t *testing.T) {
 		"a member":         {v(nullableText), `{"v":null}`, true},
 		"two below":        {v(point), `{"v":{"a":null,"b":null}}`, true},
 		"an element":       {v(`{"items":` + nullableText + `}`), `{"v":["a",null]}`, true},
+		"after a tuple":    {v(`{"prefixItems":[{}],"items":` + nullableText + `}`), `{"v":[1,null]}`, true},
+		"only in a tuple":  {v(`{"prefixItems":[{}],"items":` + nullableText + `}`), `{"v":[null,1]}`, false},
 		"an odd name":      {`"properties":{"a/b ~%ü":` + nullableText + `}`, `{"a/b ~%ü":null}`, true},
 		"an enum":          {v(`{"enum":["a"],"nullable":true}`), `{"v":null}`, true},
 		"beside a ref":     {`"$defs":{"T":{"type":"string"}},` + v(`{"$ref":"#/$defs/T","nullable":true}`), `{"v":null}`, true},
@@ -78,6 +80,11 @@ func TestNullableChangesNoWordsOfOtherMistakes(t *testing.T) {
 		assert.Equal(t, echoed(t, plain, arguments), echoed(t, keywords(nullableText), arguments))
 	}
 	assert.Contains(t, echoed(t, keywords(nullableText), `{"n":-1,"s":null}`), "done.\n- /n: minimum: got -1, want 0\nThe arguments")
+}
+
+func TestANullElsewhereExcusesNoBadKey(t *testing.T) {
+	keywords := propertyV(`{"items":{"propertyNames":{"maxLength":1,"nullable":true}}}`)
+	assert.Contains(t, echoed(t, keywords, `{"v":[{"long":1},null]}`), `the key "long": maxLength`)
 }
 
 func TestANullThatStaysRefusedIsNamed(t *testing.T) {

@@ -56,11 +56,10 @@ func TestAViolationFindsItsBoundInAnyPartOfASchema(t *testing.T) {
 	const bounded = `{"maximum":25e2}`
 	for _, tt := range []struct{ keywords, arguments, want string }{
 		{propertyV(`{"items":` + bounded + `}`), `{"v":[1,3000]}`, "/v/1: maximum: got 3000, want 25e2"},
-		// The validator reports the wrong position for an item after a tuple.
-		{propertyV(`{"prefixItems":[{}],"items":` + bounded + `}`), `{"v":[7,3000.25]}`, "maximum: got 3000.25, want 25e2"},
+		{propertyV(`{"prefixItems":[{}],"items":` + bounded + `}`), `{"v":[7,3000.25]}`, "/v/1: maximum: got 3000.25, want 25e2"},
 		{
 			draft7 + propertyV(`{"items":[{}],"additionalItems":`+bounded+`}`),
-			`{"v":["label",9007199254740993]}`, "maximum: got 9007199254740993, want 25e2",
+			`{"v":["label",9007199254740993]}`, "/v/1: maximum: got 9007199254740993, want 25e2",
 		},
 		{propertyV(`{"anyOf":[{"type":"null"},` + bounded + `]}`), `{"v":3000}`, "/v: maximum: got 3000, want 25e2"},
 		{`"properties":{"a/b ~%é":` + bounded + `}`, `{"a/b ~%é":3000}`, "maximum: got 3000, want 25e2"},
@@ -101,6 +100,33 @@ func TestAViolationWritesLengthsAndPositionsWithoutSeparators(t *testing.T) {
 	}
 }
 
+func TestAViolationNamesABadKey(t *testing.T) {
+	long := strings.Repeat("k", 100)
+	for _, tt := range []struct{ names, value, want string }{
+		{`{"enum":["dev","prod"]}`, `{"dev":1,"test":2}`, `the key "test": value must be one of 'dev', 'prod'`},
+		{`{"minLength":1}`, `{"":1}`, `the key "": minLength: got 0, want 1`},
+		{`{"maxLength":1}`, `{"a\n\"ü":1}`, `the key "a\n\"ü": maxLength: got 4, want 1`},
+		{`{"maxLength":1}`, `{"` + long + `k":1}`, `the key "` + long + `…": maxLength: got 101, want 1`},
+		{
+			`{"maxLength":1}`, `{"yy":1,"xx":2}`,
+			`the key "xx": maxLength: got 2, want 1` + "\n- " + `the key "yy": maxLength: got 2, want 1`,
+		},
+		{
+			`{"anyOf":[{"const":"a"},{"minLength":2}]}`, `{"b":1}`,
+			`the key "b": minLength: got 1, want 2` + "\n- " + `the key "b": value must be 'a'`,
+		},
+	} {
+		got := echoed(t, propertyV(`{"propertyNames":`+tt.names+`}`), `{"v":`+tt.value+`}`)
+		assert.Contains(t, got, "done.\n- "+tt.want+"\nThe arguments")
+	}
+}
+
+func TestANumberDoesNotEqualItsText(t *testing.T) {
+	assert.Contains(t, echoed(t, propertyV(`{"const":"1"}`), `{"v":1}`), "/v: value must be '1'")
+	assert.Contains(t, echoed(t, propertyV(`{"enum":["1",2]}`), `{"v":1}`), "/v: value must be one of '1', 2")
+	assert.Equal(t, `{"v":["1",1]}`, echoed(t, propertyV(`{"uniqueItems":true}`), `{"v":["1",1]}`))
+}
+
 func specWithKeywords(keywords string) tool.Spec[json.RawMessage, string] {
 	return tool.Spec[json.RawMessage, string]{
 		Name:       "t",
@@ -120,6 +146,7 @@ func TestNewAsksToRewriteAPatternThatGoCannotRead(t *testing.T) {
 			ofValue:          "/properties/v/pattern",
 			draft7 + ofValue: "/properties/v/pattern",
 			ofNames:          "/properties/v",
+			draft7 + ofNames: "/properties/v",
 			draft4 + ofNames: "/properties/v/patternProperties",
 			elsewhere:        "/components/name",
 		} {
@@ -134,6 +161,14 @@ func TestNewAsksToRewriteAPatternThatGoCannotRead(t *testing.T) {
 			spec.Unchecked = true
 			assert.Contains(t, string(newTool(t, spec).Parameters), string(quoted))
 		}
+	}
+}
+
+func TestNewBlamesTheRightPropertyForAPatternOfNames(t *testing.T) {
+	spec := specWithKeywords(`"properties":{"a":{},"v":{"patternProperties":{"(?=a)":{}}},"z":{}}`)
+	for range 20 { // the validator visits properties in a random order
+		_, err := tool.New(spec)
+		require.ErrorContains(t, err, "at '/properties/v': invalid propertyName '(?=a)'")
 	}
 }
 

@@ -26,6 +26,7 @@ func explainPatterns(err error) error {
 	if !found {
 		return err
 	}
+	relocateNameErrors(invalid) // the patterns of patternProperties are names
 	for _, cause := range appendInnermost(nil, invalid) {
 		format, isFormat := cause.ErrorKind.(*kind.Format)
 		if isFormat && format.Want == "regex" {

@@ -172,14 +172,12 @@ func Violations(schemas []*Compiled, raw json.RawMessage) []string {
 		if !errors.As(err, &invalid) {
 			return []string{err.Error()}
 		}
+		relocateNameErrors(invalid) // or a null elsewhere could excuse a bad name
 		isExcused := s.nullable.excuse(invalid, doc)
 		if isExcused {
 			continue
 		}
-		var lines []string
-		for _, cause := range appendInnermost(nil, invalid) {
-			lines = append(lines, pathTo(cause.InstanceLocation)+": "+s.describe(cause, doc))
-		}
+		lines := s.appendViolations(nil, invalid, doc)
 		slices.Sort(lines)
 		return slices.Compact(lines)
 	}

@@ -33,19 +33,52 @@ func appendInnermost(
 	return causes
 }
 
+// appendViolations appends a line for each innermost cause of an error.
+func (c *Compiled) appendViolations(lines []string, e *jsonschema.ValidationError, arguments any) []string {
+	name, isAboutName := e.ErrorKind.(*kind.PropertyNames)
+	if isAboutName {
+		// The line has no path, because it is not known which object has the key.
+		key := fmt.Sprintf("the key %q", clip.Shorten(name.Property, longestPath))
+		for _, cause := range appendInnermost(nil, e) {
+			lines = append(lines, key+": "+c.describe(cause, name.Property))
+		}
+		return lines
+	}
+	if len(e.Causes) == 0 {
+		return append(lines, pathTo(e.InstanceLocation)+": "+c.describe(e, arguments))
+	}
+	for _, cause := range e.Causes {
+		lines = c.appendViolations(lines, cause, arguments)
+	}
+	return lines
+}
+
+// relocateNameErrors gives each error about the name of a property the location of its parent,
+// which leads to the object with that name, or to a value around it. The error's own location is
+// random in version 6.0.3 of the validator, which keeps writing to that slice.
+func relocateNameErrors(parent *jsonschema.ValidationError) {
+	for _, e := range parent.Causes {
+		_, isAboutName := e.ErrorKind.(*kind.PropertyNames)
+		if isAboutName {
+			e.InstanceLocation = parent.InstanceLocation
+		}
+		relocateNameErrors(e)
+	}
+}
+
 // describe says what is wrong with one value of the arguments.
 func (c *Compiled) describe(e *jsonschema.ValidationError, arguments any) string {
 	switch k := e.ErrorKind.(type) {
 	case *kind.Minimum:
-		return c.describeNumber(e, arguments, k.Got, k.Want)
+		return c.describeNumber(e, arguments, k.Want)
 	case *kind.Maximum:
-		return c.describeNumber(e, arguments, k.Got, k.Want)
+		return c.describeNumber(e, arguments, k.Want)
 	case *kind.ExclusiveMinimum:
-		return c.describeNumber(e, arguments, k.Got, k.Want)
+		return c.describeNumber(e, arguments, k.Want)
 	case *kind.ExclusiveMaximum:
-		return c.describeNumber(e, arguments, k.Got, k.Want)
+		return c.describeNumber(e, arguments, k.Want)
 	case *kind.MultipleOf:
-		return c.describeNumber(e, arguments, k.Got, k.Want)
+		return c.describeNumber(e, arguments, k.Want)
 	case *kind.AdditionalProperties: // this list and the next come from maps
 		slices.Sort(k.Properties)
 	case *kind.Required:
@@ -57,22 +90,11 @@ func (c *Compiled) describe(e *jsonschema.ValidationError, arguments any) string
 // describeNumber quotes a number and its bound as the arguments and the schema have them. The
 // validator rounds both, so two numbers could read the same, and computing the exact digits of a
 // bound such as 1e999999 is slow.
-func (c *Compiled) describeNumber(e *jsonschema.ValidationError, arguments any, value, bound *big.Rat) string {
+func (c *Compiled) describeNumber(e *jsonschema.ValidationError, arguments any, bound *big.Rat) string {
 	keyword := e.ErrorKind.KeywordPath()[0]
-	got := quoteArgument(valueAt(arguments, e.InstanceLocation), value)
+	got := as[json.Number](valueAt(arguments, e.InstanceLocation))
 	want := quoteBound(keywordsAt(c.source, e.SchemaURL), keyword, bound)
 	return fmt.Sprintf("%s: got %s, want %s", keyword, got, want)
-}
-
-// quoteArgument returns the text that was found in the arguments, if that is the value. It can be
-// another item, because version 6.0.2 of the validator counts those after a tuple from 0.
-func quoteArgument(found any, value *big.Rat) string {
-	written := as[json.Number](found)
-	parsed := number(jsontext.Value(written))
-	if parsed == nil || parsed.Cmp(value) != 0 {
-		return decimal(value)
-	}
-	return string(written)
 }
 
 // quoteBound returns the text of a keyword's bound.
@@ -96,19 +118,21 @@ func decimal(n *big.Rat) string {
 	return n.FloatString(places)
 }
 
+// longestPath is how many bytes of a path or a key a violation shows.
+const longestPath = 100
+
 // pathTo returns the start of a JSON pointer. It reads no more names than it shows, because
 // arguments that contain themselves can be wrong at each of thousands of levels.
 func pathTo(names []string) string {
-	const most = 100
 	if len(names) == 0 {
 		return "the arguments"
 	}
 	var path jsontext.Pointer
 	for _, name := range names {
-		if len(path) > most {
+		if len(path) > longestPath {
 			break
 		}
 		path = path.AppendToken(name)
 	}
-	return clip.Shorten(string(path), most)
+	return clip.Shorten(string(path), longestPath)
 }
