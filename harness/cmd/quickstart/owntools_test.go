@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"errors"
+	"log"
+	"strings"
 	"testing"
 	"time"
 
@@ -24,7 +26,10 @@ func dispatch(ctx context.Context, calls []Call, history *History) error {
 			text = "The call did not run: " + e.Cause.Error()
 		case *exec.AbandonedError:
 			text = "The call did not stop in time, and may still have an effect."
-		default: // the tool has failed or panicked
+		case *exec.PanicError: // its value can be a secret
+			log.Printf("panic: %v\n%s", e.Value, e.Stack)
+			text = "The call has crashed, and may have had an effect."
+		default: // the tool has failed
 			text = err.Error()
 		}
 		history.Add(c, text, err != nil)
@@ -54,6 +59,9 @@ func (h *History) Add(c Call, text string, failed bool) {
 }
 
 func TestTheDispatcherAnswersEveryCallTruly(t *testing.T) {
+	var logged strings.Builder
+	defer log.SetOutput(log.Writer())
+	log.SetOutput(&logged)
 	inBubble(t, func(t *testing.T) {
 		succeeds := func(context.Context) (string, error) { return "done", nil }
 		fails := func(context.Context) (string, error) { return "", errors.New("no such file") }
@@ -77,12 +85,13 @@ func TestTheDispatcherAnswersEveryCallTruly(t *testing.T) {
 		assert.ErrorIs(t, err, context.Canceled)
 		assert.Equal(t, []string{
 			"a: error: no such file",
-			"b: error: call 2: Run panicked: broken",
+			"b: error: The call has crashed, and may have had an effect.",
 			"b: done",
 			"a: error: context canceled",
 			"c: done",
 			"c: error: The call did not stop in time, and may still have an effect.",
 			"c: error: The call did not run: context canceled",
 		}, history.lines)
+		assert.Regexp(t, `(?s)panic: broken\n.*TestTheDispatcherAnswersEveryCallTruly`, logged.String())
 	})
 }

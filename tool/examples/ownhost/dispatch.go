@@ -36,8 +36,10 @@ func (c *Conversation) dispatch(ctx context.Context, calls []Call) ([]Result, er
 		}
 		return c.withHookClaims(call.Name, own)
 	}
-	approve := func(ctx context.Context, call *pendingCall) error {
-		err := c.check(call.Call) // no preview yet: a hook may repair the path or create the file
+	approve := func(ctx context.Context, call *pendingCall) (err error) {
+		defer recoverAndLog(&err)
+
+		err = c.check(call.Call) // no preview yet: a hook may repair the path or create the file
 		if err != nil {
 			return err
 		}
@@ -51,7 +53,8 @@ func (c *Conversation) dispatch(ctx context.Context, calls []Call) ([]Result, er
 		}
 		return c.confirm(ctx, call)
 	}
-	run := func(ctx context.Context, call *pendingCall) (string, error) {
+	run := func(ctx context.Context, call *pendingCall) (_ string, err error) {
+		defer recoverAndLog(&err)
 		defer c.user.Show("ended: " + call.String())
 
 		preview, err := c.checkAndPreview(call.Call) // again, now that the call holds its claims
@@ -77,7 +80,7 @@ func (c *Conversation) dispatch(ctx context.Context, calls []Call) ([]Result, er
 			text = "The call did not run: " + e.Cause.Error()
 		case *exec.AbandonedError:
 			text = "The call did not stop in time, and may still have an effect."
-		default: // the tool has failed or panicked
+		default: // the tool has failed or crashed
 			text = err.Error()
 		}
 		results = append(results, Result{Call: call.original, Text: text, Failed: err != nil})

@@ -67,7 +67,8 @@ func (c *Conversation) runHooksBefore(
 	if len(hooks) == 0 {
 		return nil
 	}
-	body := func(ctx context.Context, call *pendingCall) (Args, error) {
+	body := func(ctx context.Context, call *pendingCall) (_ Args, err error) {
+		defer recoverAndLog(&err)
 		return runUntilRefused(ctx, hooks, call.Call) // a copy: an abandoned hook outlives Each
 	}
 	var refusal error

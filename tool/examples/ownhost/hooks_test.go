@@ -247,15 +247,16 @@ func TestAStopDuringAHookSkipsTheNextOne(t *testing.T) {
 }
 
 func TestAHookThatFailsOrPanicsRefusesItsCallUnasked(t *testing.T) {
-	for _, run := range []func(context.Context, string, *Args) error{
-		failingWith("not today"),
-		func(context.Context, string, *Args) error { panic("not today") },
+	for want, run := range map[string]func(context.Context, string, *Args) error{
+		"not today":         failingWith("not today"),
+		"there was a crash": func(context.Context, string, *Args) error { panic("not today") },
 	} {
 		synctest.Test(t, func(t *testing.T) {
+			captureLog(t)
 			c := join(newWorkspace(t), time.Hour)
 			c.user.Hooks.Before = []Hook{hookOn(run, "edit"), hookOn(sleeping(time.Hour), "edit")}
 			results, took := c.send(t, edit, read)
-			assert.Regexp(t, "^The call did not run: .*not today", results[0])
+			assert.Regexp(t, "^The call did not run: "+want, results[0])
 			assert.Equal(t, "bread", results[1])
 			assert.Zero(t, took)
 		})
