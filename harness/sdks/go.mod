@@ -5,7 +5,7 @@ go 1.26.1
 require (
 	github.com/anthropics/anthropic-sdk-go v1.84.0
 	github.com/anthropics/anthropic-sdk-go/v2 v2.27.0
-	github.com/keywave-go/keywave v0.0.0-20270102104902-7f229ebc4143
+	github.com/keywave-go/keywave v0.0.0-20270104012131-3360eb559bf3
 	github.com/openai/openai-go/v3 v3.111.0
 	github.com/stretchr/testify v1.11.1
 	golang.org/x/sync v0.24.0
@@ -33,7 +33,7 @@ require (
 	github.com/invopop/jsonschema v0.14.0 // indirect
 	github.com/pb33f/ordered-map/v2 v2.3.1 // indirect
 	github.com/pmezard/go-difflib v1.0.0 // indirect
-	github.com/santhosh-tekuri/jsonschema/v6 v6.0.2 // indirect
+	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3 // indirect
 	github.com/standard-webhooks/standard-webhooks/libraries v0.0.1 // indirect
 	github.com/tailscale/hujson v0.0.0-20260727124030-b80ff77dac4f // indirect
 	github.com/tidwall/gjson v1.20.6 // indirect

@@ -4,8 +4,8 @@ go 1.26.1
 
 require (
 	github.com/jackc/pgx/v5 v5.14.1
-	github.com/keywave-go/keywave v0.0.0-20270102104902-7f229ebc4143
-	github.com/keywave-go/keywave/harness/postgres v0.0.0-20270102104902-7f229ebc4143
+	github.com/keywave-go/keywave v0.0.0-20270104012131-3360eb559bf3
+	github.com/keywave-go/keywave/harness/postgres v0.0.0-20270104012131-3360eb559bf3
 	github.com/stretchr/testify v1.11.1
 	modernc.org/sqlite v1.61.1
 )
@@ -25,7 +25,7 @@ require (
 	github.com/pmezard/go-difflib v1.0.0 // indirect
 	github.com/remyoudompheng/bigfft v0.0.0-20230129092748-24d4a6f8daec // indirect
 	github.com/rogpeppe/go-internal v1.16.0 // indirect
-	github.com/santhosh-tekuri/jsonschema/v6 v6.0.2 // indirect
+	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3 // indirect
 	golang.org/x/sync v0.24.0 // indirect
 	golang.org/x/sys v0.49.0 // indirect
 	golang.org/x/text v0.41.0 // indirect

@@ -4,7 +4,7 @@ go 1.26.1
 
 require (
 	github.com/cloudwego/eino v0.9.22
-	github.com/keywave-go/keywave v0.0.0-20270102104902-7f229ebc4143
+	github.com/keywave-go/keywave v0.0.0-20270104012131-3360eb559bf3
 	github.com/stretchr/testify v1.10.0
 )
 
@@ -32,7 +32,7 @@ require (
 	github.com/pelletier/go-toml/v2 v2.0.9 // indirect
 	github.com/pkg/errors v0.9.1 // indirect
 	github.com/pmezard/go-difflib v1.0.0 // indirect
-	github.com/santhosh-tekuri/jsonschema/v6 v6.0.2 // indirect
+	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3 // indirect
 	github.com/sirupsen/logrus v1.9.3 // indirect
 	github.com/slongfield/pyfmt v0.0.0-20220222012616-ea85ff4c361f // indirect
 	github.com/tailscale/hujson v0.0.0-20260727124030-b80ff77dac4f // indirect
