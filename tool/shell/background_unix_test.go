@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"os"
 	"runtime"
+	"runtime/debug"
 	"strconv"
 	"strings"
 	"sync"
@@ -20,7 +21,7 @@ import (
 	"github.com/keywave-go/keywave/tool/keys"
 )
 
-// endlessBuild prints more often than the shell looks for jobs, so a closed pipe would kill it first.
+// endlessBuild prints several times while the shell looks for jobs, so a closed pipe would kill it.
 const endlessBuild = `(while :; do echo step; sleep 0.05; done)`
 
 // runBeforeAWrite runs a command, and then a write that depends on it.
@@ -88,6 +89,8 @@ func TestACommandLeavesNoFileOpen(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("this system lacks /proc")
 	}
+	previous := debug.SetGCPercent(-1) // a collection would close forgotten files
+	defer debug.SetGCPercent(previous)
 	dir := t.TempDir()
 	countOpenFiles := func() int {
 		files, err := os.ReadDir("/proc/self/fd")

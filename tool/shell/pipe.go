@@ -4,8 +4,6 @@ import (
 	"io"
 	"os"
 	"time"
-
-	"github.com/keywave-go/keywave/tool/internal/group"
 )
 
 // An outputPipe carries what a command and its background jobs print.
@@ -33,16 +31,16 @@ func newOutputPipe(w io.Writer) (*outputPipe, error) {
 }
 
 // awaitWriters waits until every program has closed its end and all their output is copied, but no
-// longer than the grace period. The pipe stays open for those that are left.
-func (p *outputPipe) awaitWriters() {
+// longer than limit. The pipe stays open for those that are left.
+func (p *outputPipe) awaitWriters(limit time.Duration) {
 	select {
 	case <-p.copied:
-	case <-time.After(group.Grace):
+	case <-time.After(limit):
 	}
 }
 
-// close ends the copying, even if a daemon still has the pipe open. Nothing is copied after close
-// has returned. It can be called again.
+// close ends the copying, even if a daemon still has the pipe open, and drops what is unread.
+// Nothing is copied after close has returned. It can be called again.
 func (p *outputPipe) close() {
 	p.readEnd.Close()
 	<-p.copied

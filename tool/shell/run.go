@@ -48,6 +48,10 @@ func run(ctx context.Context, bash, dir, command string, o options) (output, err
 	out := output{ExitCode: cmd.ProcessState.ExitCode(), TimedOut: interrupted}
 	out.KilledBackground = !interrupted && processes.Lingers()
 	processes.Close()
+	if !interrupted {
+		// A job can have finished just after the grace period, with its last lines still unread.
+		pipe.awaitWriters(drainTime)
+	}
 	pipe.close() // not before Lingers, which would miss a job that has died of the closed pipe
 	killed := unwatch()
 	stop()
@@ -69,6 +73,10 @@ func run(ctx context.Context, bash, dir, command string, o options) (output, err
 	}
 	return output{}, err
 }
+
+// drainTime limits the wait for the rest of the output when a command's programs have ended. It is
+// short because a daemon that keeps the output open makes the call wait for all of it.
+const drainTime = 200 * time.Millisecond
 
 const commandLimits = "Linux takes less than 128 KiB, and macOS 1 MiB with the environment"
 
@@ -99,7 +107,7 @@ func wait(
 	exited := make(chan error, 1)
 	go func() {
 		err := cmd.Wait()
-		pipe.awaitWriters()
+		pipe.awaitWriters(group.Grace)
 		exited <- err
 	}()
 	select {
