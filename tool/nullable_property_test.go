@@ -19,8 +19,8 @@ var (
 		`"type":"integer","maximum":100`, `"type":"string","maxLength":1`,
 		`"enum":["a",5]`, `"const":5`, `"maximum":100`, `"maxLength":1`,
 	}
-	// These are formats with room for two inner schemas. They lack oneOf, not and if, where
-	// "nullable" never makes a value invalid, although an alternative of null can.
+	// These format strings take two inner schemas. They leave out oneOf, not and if, because the two
+	// spellings differ there: an alternative of null can make a value invalid, but "nullable" cannot.
 	innerKeywords = []string{
 		`"prefixItems":[%[1]s],"items":%[2]s`,
 		`"propertyNames":%[1]s`,

@@ -22,9 +22,9 @@
 // that the content repeats are left out of a structured result, and so is long base64.
 //
 // Arguments are checked against the tool's schema before they are sent. If [tool.New] refuses that
-// schema, such as one with a list as "items" and no "$schema", they are sent unchecked. In a pattern,
-// \w and \d match only ASCII, unlike in Python. So ^\w+$ refuses "Zürich", even if the server would
-// accept it.
+// schema, such as one with a list as "items" and no "$schema", the arguments are sent unchecked.
+// In a pattern, \w and \d match only ASCII, unlike in Python. So ^\w+$ refuses "Zürich", even if the
+// server would accept it.
 //
 // # Which calls overlap
 //

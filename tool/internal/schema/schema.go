@@ -172,7 +172,7 @@ func Violations(schemas []*Compiled, raw json.RawMessage) []string {
 		if !errors.As(err, &invalid) {
 			return []string{err.Error()}
 		}
-		relocateNameErrors(invalid) // or a null elsewhere could excuse a bad name
+		relocateNameErrors(invalid) // otherwise, a null elsewhere could excuse a bad name
 		isExcused := s.nullable.excuse(invalid, doc)
 		if isExcused {
 			continue

@@ -53,9 +53,9 @@ func (c *Compiled) appendViolations(lines []string, e *jsonschema.ValidationErro
 	return lines
 }
 
-// relocateNameErrors gives each error about the name of a property the location of its parent,
-// which leads to the object with that name, or to a value around it. The error's own location is
-// random in version 6.0.3 of the validator, which keeps writing to that slice.
+// relocateNameErrors gives each error about the name of a property the location of its parent
+// error. That is the object that has the property, or a value around it. The error's own location is
+// random, because version 6.0.3 of the validator does not copy it, and overwrites it later.
 func relocateNameErrors(parent *jsonschema.ValidationError) {
 	for _, e := range parent.Causes {
 		_, isAboutName := e.ErrorKind.(*kind.PropertyNames)
