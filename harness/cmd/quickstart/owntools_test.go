@@ -26,9 +26,9 @@ func dispatch(ctx context.Context, calls []Call, history *History) error {
 			text = "The call did not run: " + e.Cause.Error()
 		case *exec.AbandonedError:
 			text = "The call did not stop in time, and may still have an effect."
-		case *exec.PanicError: // its value can be a secret
+		case *exec.PanicError: // the panic's value may contain a secret
 			log.Printf("panic: %v\n%s", e.Value, e.Stack)
-			text = "The call has crashed, and may have had an effect."
+			text = "The call crashed, and may have had an effect."
 		default: // the tool has failed
 			text = err.Error()
 		}
@@ -85,7 +85,7 @@ func TestTheDispatcherAnswersEveryCallTruly(t *testing.T) {
 		assert.ErrorIs(t, err, context.Canceled)
 		assert.Equal(t, []string{
 			"a: error: no such file",
-			"b: error: The call has crashed, and may have had an effect.",
+			"b: error: The call crashed, and may have had an effect.",
 			"b: done",
 			"a: error: context canceled",
 			"c: done",

@@ -15,22 +15,22 @@ import (
 
 // This file checks what tool/HOSTS.md says about the waits between the users of a domain.
 
-var updateTicket = Call{Name: "update"}
+var useTickets = Call{Name: "tickets"}
 
-// joinHelpdesk returns a conversation whose update takes a second, in a store that never waits.
+// joinHelpdesk returns a conversation whose call takes a second, in a store that never waits.
 func joinHelpdesk(w Workspace, claims plan.Call) *Conversation {
 	c := join(w, 0)
-	c.tools[updateTicket.Name] = Tool{
+	c.tools[useTickets.Name] = Tool{
 		Claims: func(Args) plan.Call { return claims },
 		Run: func(context.Context, Args) (string, error) {
 			time.Sleep(time.Second)
-			return "updated", nil
+			return "done", nil
 		},
 	}
 	return c
 }
 
-func TestUsersWaitForEachOtherOnlyWithAKeyForTheWholeTable(t *testing.T) {
+func TestNarrowerKeysOrTenantsEndTheWaitsForAWholeTable(t *testing.T) {
 	wholeTable := func(string) plan.Call { return plan.WritesTree("tickets") }
 	ownRow := func(user string) plan.Call { return plan.Writes("tickets/" + user) }
 	for name, tt := range map[string]struct {
@@ -52,8 +52,8 @@ func TestUsersWaitForEachOtherOnlyWithAKeyForTheWholeTable(t *testing.T) {
 					c.options = []exec.Option{exec.Tenant(tenantOf)}
 				}
 				users.Go(func() {
-					results, _ := c.send(t, updateTicket)
-					assert.Equal(t, []string{"updated"}, results)
+					results, _ := c.send(t, useTickets)
+					assert.Equal(t, []string{"done"}, results)
 				})
 			}
 			users.Wait()
@@ -62,17 +62,30 @@ func TestUsersWaitForEachOtherOnlyWithAKeyForTheWholeTable(t *testing.T) {
 	}
 }
 
+func TestAWriteWaitsForAnotherUsersReadOfTheWholeTable(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorkspace(t)
+		var reader sync.WaitGroup
+		defer reader.Wait()
+		reader.Go(func() { joinHelpdesk(w, plan.ReadsTree("tickets")).send(t, useTickets) })
+		synctest.Wait()
+
+		_, took := joinHelpdesk(w, plan.Writes("tickets/1")).send(t, useTickets)
+		assert.Equal(t, 2*time.Second, took)
+	})
+}
+
 func TestACancelEndsTheWaitForAnotherUser(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, start := newWorkspace(t), time.Now()
 		var other sync.WaitGroup
 		defer other.Wait()
-		other.Go(func() { joinHelpdesk(w, plan.WritesTree("tickets")).send(t, updateTicket) })
+		other.Go(func() { joinHelpdesk(w, plan.WritesTree("tickets")).send(t, useTickets) })
 		synctest.Wait()
 
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(time.Millisecond, cancel)
-		results, _ := joinHelpdesk(w, plan.WritesTree("tickets")).dispatch(ctx, []Call{updateTicket})
+		results, _ := joinHelpdesk(w, plan.WritesTree("tickets")).dispatch(ctx, []Call{useTickets})
 		assert.Equal(t, []string{"The call did not run: context canceled"}, texts(results))
 		assert.Equal(t, time.Millisecond, time.Since(start))
 	})
