@@ -3,7 +3,7 @@ module github.com/keywave-go/keywave/bench/peers
 go 1.26.1
 
 require (
-	github.com/keywave-go/keywave v0.0.0-20270104012131-3360eb559bf3
+	github.com/keywave-go/keywave v0.0.0-20270104013713-58a3e915dc8c
 	github.com/sourcegraph/conc v0.3.0
 	github.com/stretchr/testify v1.10.0
 	golang.org/x/sync v0.24.0

@@ -5,7 +5,7 @@ go 1.26.1
 require (
 	github.com/anthropics/anthropic-sdk-go v1.84.0
 	github.com/anthropics/anthropic-sdk-go/v2 v2.27.0
-	github.com/keywave-go/keywave v0.0.0-20270104012131-3360eb559bf3
+	github.com/keywave-go/keywave v0.0.0-20270104013713-58a3e915dc8c
 	github.com/openai/openai-go/v3 v3.111.0
 	github.com/stretchr/testify v1.11.1
 	golang.org/x/sync v0.24.0

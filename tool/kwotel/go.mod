@@ -3,7 +3,7 @@ module github.com/keywave-go/keywave/tool/kwotel
 go 1.26.1
 
 require (
-	github.com/keywave-go/keywave v0.0.0-20270104012131-3360eb559bf3
+	github.com/keywave-go/keywave v0.0.0-20270104013713-58a3e915dc8c
 	github.com/stretchr/testify v1.11.1
 	go.opentelemetry.io/otel v1.44.0
 	go.opentelemetry.io/otel/sdk v1.44.0

@@ -4,8 +4,8 @@ go 1.26.1
 
 require (
 	github.com/jackc/pgx/v5 v5.14.1
-	github.com/keywave-go/keywave v0.0.0-20270104012131-3360eb559bf3
-	github.com/keywave-go/keywave/harness/postgres v0.0.0-20270104012131-3360eb559bf3
+	github.com/keywave-go/keywave v0.0.0-20270104013713-58a3e915dc8c
+	github.com/keywave-go/keywave/harness/postgres v0.0.0-20270104013713-58a3e915dc8c
 	github.com/stretchr/testify v1.11.1
 	modernc.org/sqlite v1.61.1
 )

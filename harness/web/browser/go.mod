@@ -5,7 +5,7 @@ go 1.26.1
 require (
 	github.com/chromedp/cdproto v0.159.0
 	github.com/chromedp/chromedp v0.23.0
-	github.com/keywave-go/keywave v0.0.0-20270104012131-3360eb559bf3
+	github.com/keywave-go/keywave v0.0.0-20270104013713-58a3e915dc8c
 	github.com/stretchr/testify v1.10.0
 )
 

@@ -4,7 +4,7 @@ go 1.26.1
 
 require (
 	github.com/cloudwego/eino v0.9.22
-	github.com/keywave-go/keywave v0.0.0-20270104012131-3360eb559bf3
+	github.com/keywave-go/keywave v0.0.0-20270104013713-58a3e915dc8c
 	github.com/stretchr/testify v1.10.0
 )
 
