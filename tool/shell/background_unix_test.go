@@ -67,6 +67,14 @@ func TestABackgroundJobIsReportedOnlyIfItIsKilled(t *testing.T) {
 		})
 	}
 
+	// A process that stayed would run beside the next calls, whatever it does.
+	start("is quiet", func(t *testing.T) {
+		root := newRoot(t)
+		r := runCommand(t, t.Context(), root, arguments{Command: "sleep 1000 & echo $! > pid; echo done"})
+		assert.Contains(t, r.Text(), "done\n\n[What the command left running in the background was killed.")
+		gone(t, root)
+	})
+
 	start("finishes in time", func(t *testing.T) {
 		out, hasWritten := runBeforeAWrite(t, newRoot(t), arguments{Command: "(echo first; sleep 0.5; echo last) &"})
 		assert.Equal(t, output{Output: "first\nlast\n"}, out)

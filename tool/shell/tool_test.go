@@ -133,16 +133,6 @@ func TestCancelEndsAllProcesses(t *testing.T) {
 	gone(t, root)
 }
 
-// A process that stayed would run beside the next calls, whatever it does.
-func TestNothingStaysInTheBackground(t *testing.T) {
-	ostest.NeedUnix(t, "ps -o")
-	t.Parallel()
-	root := newRoot(t)
-	r := runCommand(t, t.Context(), root, arguments{Command: "sleep 1000 & echo $! > pid; echo done"})
-	assert.Contains(t, r.Text(), "done\n\n[What the command left running in the background was killed.")
-	gone(t, root)
-}
-
 func TestPolicy(t *testing.T) {
 	root := newRoot(t)
 	for command, reason := range map[string]string{
