@@ -4,6 +4,8 @@ import (
 	"io"
 	"os"
 	"time"
+
+	"github.com/keywave-go/keywave/tool/internal/group"
 )
 
 // An outputPipe carries what a command and its background jobs print.
@@ -11,6 +13,7 @@ import (
 // It takes the place of the pipe of os/exec, which is closed before Wait returns. A job that prints
 // would die of that before we look for it, and so would seem to have finished.
 type outputPipe struct {
+	to       io.Writer
 	readEnd  *os.File
 	writeEnd *os.File      // the caller passes it to the command, and then closes it
 	copied   chan struct{} // closed when the copying has ended
@@ -22,7 +25,7 @@ func newOutputPipe(w io.Writer) (*outputPipe, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &outputPipe{readEnd: readEnd, writeEnd: writeEnd, copied: make(chan struct{})}
+	p := &outputPipe{to: w, readEnd: readEnd, writeEnd: writeEnd, copied: make(chan struct{})}
 	go func() {
 		defer close(p.copied)
 		_, _ = io.Copy(w, readEnd) // it fails only when close interrupts it
@@ -31,17 +34,18 @@ func newOutputPipe(w io.Writer) (*outputPipe, error) {
 }
 
 // awaitWriters waits until every program has closed its end and all their output is copied, but no
-// longer than limit. The pipe stays open for those that are left.
-func (p *outputPipe) awaitWriters(limit time.Duration) {
+// longer than the grace period. The pipe stays open for those that are left.
+func (p *outputPipe) awaitWriters() {
 	select {
 	case <-p.copied:
-	case <-time.After(limit):
+	case <-time.After(group.Grace):
 	}
 }
 
-// close ends the copying, even if a daemon still has the pipe open, and drops what is unread.
-// Nothing is copied after close has returned. It can be called again.
+// close ends the copying, even if a daemon still has the pipe open. Nothing is copied after close
+// has returned.
 func (p *outputPipe) close() {
+	p.drain() // a job can have finished just after the grace period, with its last lines unread
 	p.readEnd.Close()
 	<-p.copied
 }

@@ -31,7 +31,7 @@ func TestTheWaitForOutputEndsWithItsLastLine(t *testing.T) {
 		require.NoError(t, pipe.writeEnd.Close())
 
 		start := time.Now()
-		pipe.awaitWriters(time.Second)
+		pipe.awaitWriters()
 		assert.Equal(t, "last\n", copied.text)
 		assert.Equal(t, time.Millisecond, time.Since(start))
 	})
@@ -49,5 +49,24 @@ func TestClosingThePipeWaitsForACopyThatHasBegun(t *testing.T) {
 
 		pipe.close()
 		assert.Equal(t, "last\n", copied.text)
+	})
+}
+
+func TestClosingThePipeKeepsUnreadLinesWithoutWaitingForADaemon(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var copied slowWriter
+		pipe, err := newOutputPipe(&copied)
+		require.NoError(t, err)
+		defer pipe.writeEnd.Close()
+		_, err = pipe.writeEnd.WriteString("first\n")
+		require.NoError(t, err)
+		synctest.Wait() // the copy of that line has begun, so the next one stays in the pipe
+		_, err = pipe.writeEnd.WriteString("last\n")
+		require.NoError(t, err)
+
+		start := time.Now()
+		pipe.close()
+		assert.Equal(t, "first\nlast\n", copied.text)
+		assert.Equal(t, 2*time.Millisecond, time.Since(start))
 	})
 }

@@ -23,7 +23,6 @@ func run(ctx context.Context, bash, dir, command string, o options) (output, err
 	if err != nil {
 		return output{}, err
 	}
-	defer pipe.close()
 	cmd := bashCommand(bash, command)
 	cmd.Dir, cmd.Env = dir, append(environment(), machine.Env()...)
 	cmd.Env = append(cmd.Env, "PWD="+bashPath(dir)) // bash believes a PWD with links
@@ -32,26 +31,15 @@ func run(ctx context.Context, bash, dir, command string, o options) (output, err
 	cmd.WaitDelay = group.Grace // on Windows, Wait also waits until the command is copied to stdin
 	processes, unwatch, err := start(ctx, cmd, o.leaseTime)
 	pipe.writeEnd.Close() // the command has its own copy, and ours would keep the output from ending
-	if errors.Is(err, syscall.E2BIG) {
-		return output{}, fmt.Errorf("the command has %d bytes, which is too long: %s; "+
-			"write long texts to a file first, or use several commands", len(command), commandLimits)
-	}
 	if err != nil {
-		_, dirErr := os.Stat(dir)
-		if errors.Is(dirErr, os.ErrNotExist) { // the system's error would say that bash is missing
-			return output{}, fmt.Errorf("the working directory %s no longer exists, so no command can run", dir)
-		}
-		return output{}, err
+		pipe.close()
+		return output{}, explainFailedStart(err, dir, command)
 	}
 	stop := text.report(ctx)
 	interrupted, err := wait(ctx, cmd, pipe, processes, o.timeout)
 	out := output{ExitCode: cmd.ProcessState.ExitCode(), TimedOut: interrupted}
 	out.KilledBackground = !interrupted && processes.Lingers()
 	processes.Close()
-	if !interrupted {
-		// A job can have finished just after the grace period, with its last lines still unread.
-		pipe.awaitWriters(drainTime)
-	}
 	pipe.close() // not before Lingers, which would miss a job that has died of the closed pipe
 	killed := unwatch()
 	stop()
@@ -74,9 +62,18 @@ func run(ctx context.Context, bash, dir, command string, o options) (output, err
 	return output{}, err
 }
 
-// drainTime limits the wait for the rest of the output when a command's programs have ended. It is
-// short because a daemon that keeps the output open makes the call wait for all of it.
-const drainTime = 200 * time.Millisecond
+// explainFailedStart replaces the errors of the system that would mislead the model.
+func explainFailedStart(err error, dir, command string) error {
+	if errors.Is(err, syscall.E2BIG) {
+		return fmt.Errorf("the command has %d bytes, which is too long: %s; "+
+			"write long texts to a file first, or use several commands", len(command), commandLimits)
+	}
+	_, dirErr := os.Stat(dir)
+	if errors.Is(dirErr, os.ErrNotExist) { // the system's error would say that bash is missing
+		return fmt.Errorf("the working directory %s no longer exists, so no command can run", dir)
+	}
+	return err
+}
 
 const commandLimits = "Linux takes less than 128 KiB, and macOS 1 MiB with the environment"
 
@@ -107,7 +104,7 @@ func wait(
 	exited := make(chan error, 1)
 	go func() {
 		err := cmd.Wait()
-		pipe.awaitWriters(group.Grace)
+		pipe.awaitWriters()
 		exited <- err
 	}()
 	select {
